@@ -13,9 +13,18 @@
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/remembered.h"
 #include "catalogd/agent/reserved_ids.h"
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_mesh.h"
+#include "catalogd/catalogd_notes.h"
+#include "catalogd/catalogd_phase.h"
+#include "catalogd/catalogd_rights.h"
+#include "catalogd/catalogd_roots.h"
+#include "catalogd/catalogd_standby.h"
+#include "catalogd/catalogd_sync.h"
 #include "catalogd/containers.h"
-#include "catalogd/context.h"
 #include "catalogd/external/externals.h"
+#include "catalogd/handlers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
 #include "catalogd/server/cluster/bootstrap.h"
@@ -68,13 +77,6 @@ settle(void *arg)
 		ev_timer_stop(c->timer);
 	else
 		ev_timer_set(c->timer, at > now ? at - now : 0);
-}
-
-void
-catalogd_wake(struct catalogd *c)
-{
-	if (c->job != NULL)
-		ev_job_set(c->job);
 }
 
 static void
@@ -172,7 +174,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	strmap_put(&st->numbers, "dns.views", n);
 	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->cat.max_views);
 	strmap_put(&st->numbers, "dns.views_limit", n);
-	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->evictions);
+	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->dns->evictions);
 	strmap_put(&st->numbers, "dns.view_evictions", n);
 	snprintf(n, sizeof(n), "%u", catalogd_unanswered(c));
 	strmap_put(&st->numbers, "dns.unanswered", n);
@@ -188,7 +190,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 		return;
 	}
 	local_reads_metrics(c->reads, &st->numbers);
-	snprintf(n, sizeof(n), "%zu", c->nservers);
+	snprintf(n, sizeof(n), "%zu", c->lan.nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
 }
@@ -261,7 +263,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	catalogd_review_streams(c);
 	leader_tell_dns(c);
 	notes_changed(c);
-	steps_changed(c);
+	phases_changed(c);
 	roots_review(c);
 	known_servers_review(c);
 	sidecars_refresh(c->sidecars);
@@ -456,7 +458,7 @@ start_server(struct catalogd *c)
 	env.names = catalogd_store_changed;
 	env.rights = catalogd_rights_changed;
 	env.roots = roots_review;
-	env.phase = steps_changed;
+	env.phase = phases_changed;
 	env.replication_token = catalogd_replication_token;
 	env.call = server_calls;
 	env.call_cancel = server_cancels;
@@ -524,9 +526,7 @@ static void
 start_agent(struct catalogd *c)
 {
 	struct agent_ops	 ops = catalogd_agent_ops;
-	struct sync_ops		 sops = catalogd_sync_ops;
-	struct coord_send_ops	 cops = catalogd_coord_ops;
-	struct exchange_env	 xenv = { catalogd_dial_snapshot, NULL };
+	struct exchange_env	 xenv = { catalogd_dial_snapshot, c };
 	struct gossip_remote	 remote = { server_calls, server_cancels,
 				    leader_name, addresses, member_named,
 				    catalogd_report, catalogd_replication_token,
@@ -555,7 +555,6 @@ start_agent(struct catalogd *c)
 		.changed = view_changed, .arg = c
 	};
 
-	xenv.arg = sops.arg = cops.arg = c;
 	c->exchanges = exchanges_new(c->ev, c->server,
 	    str_or(c->conf.datacenter, ""), &xenv);
 	c->gossip = gossip_new(c->ev, &c->conf);
@@ -572,7 +571,7 @@ start_agent(struct catalogd *c)
 	notes_start(c);
 	c->agent = agent_new(&ops, c->tokens, seed());
 	c->api = agent_api_new(c->agent, &aops);
-	c->sync = sync_new(c->agent, &sops, seed());
+	catalogd_sync_start(c, seed());
 	c->views = views_new(&vops, c->conf.datacenter,
 	    (size_t)c->cat.max_views, seed());
 	views_translate(c->views, c->conf.translate_wan);
@@ -581,7 +580,6 @@ start_agent(struct catalogd *c)
 	    c->conf.node_name });
 	configure_views(c);
 	c->aliases = aliases_new(c->agent, &lops);
-	c->coord = coord_send_new(c->agent, &cops, ev_now(c->ev), seed());
 }
 
 static void
@@ -664,10 +662,11 @@ on_start(struct child *child, void *arg)
 	c->alive = ev_timer_new(c->ev, on_alive, c);
 	c->job = ev_job_new(c->ev, settle, c);
 	c->started = true;
+	catalogd_mesh_start(c);
 	leader_start(c);
 	if (c->conf.standby)
 		standby_start(c);
-	steps_start(c);
+	phases_start(c);
 	roots_start(c);
 	if (c->cat.serve_sidecars)
 		start_sidecars(c);
@@ -735,7 +734,7 @@ on_leave(struct child *child, void *arg)
 	coord_send_stop(c->coord);
 	if (c->server != NULL)
 		server_leave(c->server, on_handed_over, c);
-	else if (c->conf.use_acl && c->nservers > 0 && owns_node(c))
+	else if (c->conf.use_acl && c->lan.nservers > 0 && owns_node(c))
 		deregister_self(c);
 	else
 		child_left(child);
@@ -776,17 +775,12 @@ on_stop(struct child *child, void *arg)
 	externals_free(c->externals);
 	standby_stop(c);
 	leader_stop(c);
-	steps_stop(c);
+	phases_stop(c);
 	roots_stop(c);
 	notes_stop(c);
 	views_free(c->views);
 	aliases_free(c->aliases);
-	if (c->sync_call != NULL)
-		route_cancel(c->sync_call, c->route);
-	if (c->coord_call != NULL)
-		route_cancel(c->coord_call, c->route);
-	if (c->coord_ask != NULL)
-		call_cancel(c->coord_ask);
+	catalogd_sync_stop(c);
 	if (c->rights != NULL)
 		rights_stop_asking(c->rights);
 	/* Calls from links wait in the API, and the API has calls of its own. */
@@ -809,7 +803,7 @@ on_stop(struct child *child, void *arg)
 		server_free(c->server);
 	catalogd_rights_stop(c);
 	agent_files_free(c->files);
-	catalogd_peers_clear(c);
+	peers_clear(&c->lan);
 	catalogd_defs_clear(c);
 	schema_clear(&conf_agent_schema, &c->conf);
 	schema_clear(&conf_catalog_schema, &c->cat);
@@ -839,7 +833,8 @@ static const struct child_ops catalogd_ops = {
 int
 main(int argc, char **argv)
 {
-	struct catalogd	 c;
+	struct dns_workers	 dns = { 0 };
+	struct catalogd		 c = { .dns = &dns };
 
 	libcrypto_init();
 	if (argc > 1 && strcmp(argv[1], "-save") == 0)
@@ -850,9 +845,5 @@ main(int argc, char **argv)
 		return sign_backup_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], PREPARE_UPGRADE_ARG) == 0)
 		return upgrade_main(argc, argv);
-	memset(&c, 0, sizeof(c));
-	RB_INIT(&c.peers);
-	RB_INIT(&c.server_peers);
-	LIST_INIT(&c.unnamed_peers);
 	return child_main(argc, argv, &catalogd_ops, &c);
 }

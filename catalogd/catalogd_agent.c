@@ -1,7 +1,8 @@
 /*
  * The side effects of the local agent: its files, its checks and its log.
  */
-#include "catalogd/context.h"
+#include "catalogd/catalogd_notes.h"
+#include "catalogd/handlers.h"
 #include "common/base/duration.h"
 #include "common/privsep/log_budget.h"
 

@@ -7,7 +7,7 @@
 
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/probe.h"
-#include "catalogd/context.h"
+#include "catalogd/handlers.h"
 #include "catalogd/server/acl/jwks.h"
 
 /* ---- checks ---- */

@@ -8,8 +8,10 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
-#include "catalogd/context.h"
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_leader.h"
 #include "catalogd/external/demand.h"
+#include "catalogd/handlers.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
@@ -34,7 +36,7 @@ check_leader(struct catalogd *c)
 	if (!leader_is_away(c))
 		return;
 	wb_init(&w, 0);
-	RB_FOREACH(p, server_peers, &c->server_peers) {
+	RB_FOREACH(p, server_peers, &c->lan.server_peers) {
 		if (p->status == MEMBER_LEFT)
 			continue;
 		known++;
@@ -46,8 +48,8 @@ check_leader(struct catalogd *c)
 	names = wb_detach_str(&w);
 	if (known == 0)
 		condition_set(CONDITION_NO_SERVERS, "", "Gossip lists %zu "
-		    "node%s, and no server among them.", c->npeers,
-		    c->npeers == 1 ? "" : "s");
+		    "node%s, and no server among them.", c->lan.npeers,
+		    c->lan.npeers == 1 ? "" : "s");
 	else if (alive > known / 2 && leader_call_failed(c))
 		condition_set(CONDITION_SERVERS_SILENT, "", "Gossip lists %zu "
 		    "of %zu servers as alive, but the last request for the "
@@ -137,8 +139,8 @@ check_dns_permission(const struct catalogd *c)
 	bool			 any = false;
 
 	/* An invalid token has its own condition. */
-	if (!rights_enabled(c->rights) || c->dns_acl == NULL ||
-	    c->dns_rules.len == 0)
+	if (!rights_enabled(c->rights) || c->dns->acl == NULL ||
+	    c->dns->rules.len == 0)
 		return;
 	RB_FOREACH(s, local_services, &c->agent->services) {
 		if (s->deleted)
@@ -209,7 +211,7 @@ check_addresses(const struct catalogd *c)
 {
 	struct local_service	*s;
 
-	if (c->npeers < 2 || addr_names_loopback(c->conf.advertise_addr))
+	if (c->lan.npeers < 2 || addr_names_loopback(c->conf.advertise_addr))
 		return;
 	RB_FOREACH(s, local_services, &c->agent->services)
 		if (!s->deleted && addr_names_loopback(s->svc.address) &&
@@ -332,25 +334,13 @@ check_external_agents(struct catalogd *c)
 	if (c->server == NULL || !server_is_leader(c->server) ||
 	    (row = external_demand(server_store(c->server))) == NULL)
 		return;
-	RB_FOREACH(p, peers, &c->peers)
+	RB_FOREACH(p, peers, &c->lan.peers)
 		if (p->external_checks && p->status == MEMBER_ALIVE)
 			return;
 	condition_set(CONDITION_EXTERNAL_CHECKS_NO_AGENT, "", "The catalog has "
 	    "external checks, such as \"%.200s\" on %.200s, and no live member "
 	    "has the tag external_checks.", str_or(row->check_id, ""),
 	    str_or(row->node, ""));
-}
-
-uint8_t
-catalogd_unanswered(const struct catalogd *c)
-{
-	uint8_t		 worst = 0;
-	unsigned	 i;
-
-	for (i = 0; i < c->ndns; i++)
-		if (c->unanswered[i] > worst)
-			worst = c->unanswered[i];
-	return worst;
 }
 
 void

@@ -9,7 +9,7 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/remove.h"
-#include "catalogd/context.h"
+#include "catalogd/handlers.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/privsep/condition.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "catalogd/context.h"
+#include "catalogd/handlers.h"
 #include "catalogd/server/stream/listener.h"
 
 enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5, KIND_GRPC = 8 };

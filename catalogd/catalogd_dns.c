@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_dns.h"
 #include "common/types/errors.h"
 
 #define OWN_NAMES_MS	2000	/* between two lists */
@@ -64,8 +64,8 @@ catalogd_names(void *arg)
 	struct catalogd	*c = arg;
 	unsigned	 i;
 
-	for (i = 0; c->started && i < c->ndns; i++)
-		catalogd_send_names(c, c->dns[i]);
+	for (i = 0; c->started && i < c->dns->n; i++)
+		catalogd_send_names(c, c->dns->link[i]);
 }
 
 void
@@ -78,9 +78,9 @@ catalogd_name(enum view_kind kind, const char *name, bool exists, void *arg)
 	if (!c->started || !server_names_known(c->server) ||
 	    !catalogd_dns_may(c, kind, name))
 		return;
-	for (i = 0; i < c->ndns; i++)
-		if (c->dns[i] != NULL)
-			send_name(c->dns[i], kind, name, exists);
+	for (i = 0; i < c->dns->n; i++)
+		if (c->dns->link[i] != NULL)
+			send_name(c->dns->link[i], kind, name, exists);
 }
 
 struct list_reader *
@@ -115,9 +115,9 @@ catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
 		wb_init(&w, VIEW_BYTES_MAX);
 		schema_encode(&msg_view_schema, &m, &w);
 	}
-	for (i = 0; i < c->ndns; i++)
+	for (i = 0; i < c->dns->n; i++)
 		if (workers >> i & 1)
-			ipc_send(c->dns[i], IMSG_VIEW, 0, w.p, w.len, -1);
+			ipc_send(c->dns->link[i], IMSG_VIEW, 0, w.p, w.len, -1);
 	wb_free(&w);
 }
 
@@ -129,7 +129,7 @@ catalogd_trim(unsigned worker, size_t n, void *arg)
 
 	wb_init(&w, 0);
 	wb_u32(&w, (uint32_t)n);
-	ipc_send(c->dns[worker], IMSG_VIEWS_TRIM, 0, w.p, w.len, -1);
+	ipc_send(c->dns->link[worker], IMSG_VIEWS_TRIM, 0, w.p, w.len, -1);
 	wb_free(&w);
 }
 
@@ -139,7 +139,7 @@ catalogd_on_evicted(struct catalogd *c, const struct imsg *im)
 	struct rbuf	r;
 
 	rb_init(&r, im->body, im->len);
-	c->evictions += rb_u32(&r);
+	c->dns->evictions += rb_u32(&r);
 }
 
 void
@@ -178,9 +178,9 @@ catalogd_ask_dns(uint32_t id, const struct dns_name_request *q, void *arg)
 {
 	struct catalogd	*c = arg;
 
-	if (c->dns[0] == NULL)
+	if (c->dns->link[0] == NULL)
 		return false;
-	ipc_send_schema(c->dns[0], IMSG_DNS_EXPLAIN, id,
+	ipc_send_schema(c->dns->link[0], IMSG_DNS_EXPLAIN, id,
 	    &dns_name_request_schema, q);
 	return true;
 }
@@ -203,12 +203,12 @@ catalogd_dns_run(struct catalogd *c, uint64_t now)
 	struct local_service	*s;
 	char			*name;
 
-	if (c->dns[0] == NULL || c->dns_own_gen == c->agent->service_gen)
+	if (c->dns->link[0] == NULL || c->dns->own_gen == c->agent->service_gen)
 		return UINT64_MAX;
-	if (now < c->dns_own_due_ms)
-		return c->dns_own_due_ms;
-	c->dns_own_gen = c->agent->service_gen;
-	c->dns_own_due_ms = now + OWN_NAMES_MS;
+	if (now < c->dns->own_due_ms)
+		return c->dns->own_due_ms;
+	c->dns->own_gen = c->agent->service_gen;
+	c->dns->own_due_ms = now + OWN_NAMES_MS;
 	RB_FOREACH(s, local_services, &c->agent->services) {
 		if (s->deleted || agent_service_withheld(s))
 			continue;
@@ -217,7 +217,42 @@ catalogd_dns_run(struct catalogd *c, uint64_t now)
 		strs_add(&m.services, name);
 		free(name);
 	}
-	ipc_send_schema(c->dns[0], IMSG_DNS_OWN, 0, &dns_own_names_schema, &m);
+	ipc_send_schema(c->dns->link[0], IMSG_DNS_OWN, 0, &dns_own_names_schema,
+	    &m);
 	schema_clear(&dns_own_names_schema, &m);
 	return UINT64_MAX;
+}
+
+uint8_t
+catalogd_unanswered(const struct catalogd *c)
+{
+	uint8_t		 worst = 0;
+	unsigned	 i;
+
+	for (i = 0; i < c->dns->n; i++)
+		if (c->dns->unanswered[i] > worst)
+			worst = c->dns->unanswered[i];
+	return worst;
+}
+
+/* ---- permissions ---- */
+
+void
+catalogd_send_dns_rules(struct catalogd *c, struct ipc *l)
+{
+	if (l != NULL && c->dns->rules.len > 0 && rights_enabled(c->rights))
+		ipc_send(l, IMSG_DNS_RULES, 0, c->dns->rules.p,
+		    c->dns->rules.len, -1);
+}
+
+bool
+catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
+    const char *name)
+{
+	if (c->dns->acl == NULL)
+		return false;	/* an unknown token, or not known yet */
+	if (kind == VIEW_SERVICE || kind == VIEW_CONNECT)
+		return acl_allows(c->dns->acl, ACL_SERVICE, MAY_READ, name);
+	return kind != VIEW_NODE ||
+	    acl_allows(c->dns->acl, ACL_NODE, MAY_READ, name);
 }

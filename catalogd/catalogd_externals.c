@@ -3,8 +3,9 @@
  */
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_leader.h"
 #include "catalogd/external/externals.h"
+#include "catalogd/handlers.h"
 
 static void
 get_facts(struct externals_facts *facts, void *arg)
@@ -26,7 +27,7 @@ add_other_agents(struct strs *agents, void *arg)
 	struct catalogd	*c = arg;
 	struct peer	*p;
 
-	RB_FOREACH(p, peers, &c->peers)
+	RB_FOREACH(p, peers, &c->lan.peers)
 		if (p->external_checks && p->status == MEMBER_ALIVE &&
 		    strcmp(p->name, c->conf.node_name) != 0)
 			strs_add(agents, p->name);

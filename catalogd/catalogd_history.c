@@ -4,7 +4,7 @@
  */
 #include <unistd.h>
 
-#include "catalogd/context.h"
+#include "catalogd/handlers.h"
 #include "catalogd/server/core/history_log.h"
 #include "common/base/log.h"
 
@@ -61,7 +61,7 @@ catalogd_on_reloaded(struct catalogd *c, const struct imsg *im)
 
 	if (!imsg_read(im, &history_report_schema, &q))
 		return;
-	RB_FOREACH(p, server_peers, &c->server_peers)
+	RB_FOREACH(p, server_peers, &c->lan.server_peers)
 		consul = consul || (p->server && p->consul);
 	str_set(&q.token, agent_token(c->agent, TOKEN_AGENT));
 	if (!consul)

@@ -1,9 +1,13 @@
 /*
  * catalogd's links to the other daemons, and the dispatch of their messages.
  */
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_mesh.h"
+#include "catalogd/catalogd_notes.h"
 #include "catalogd/containers.h"
-#include "catalogd/context.h"
 #include "catalogd/external/externals.h"
+#include "catalogd/handlers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"
 
@@ -17,7 +21,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 	case PROC_RPCD:
 		route_rpcd(c->route, l);
 		/* What failed for want of it is not to wait any longer. */
-		if (c->nservers > 0)
+		if (c->lan.nservers > 0)
 			catalogd_server_up(c);
 		break;
 	case PROC_GOSSIPD:
@@ -31,7 +35,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		catalogd_send_names(c, l);
 		catalogd_send_dns_rules(c, l);
 		leader_tell_dns(c);
-		c->dns_own_gen = UINT64_MAX;
+		c->dns->own_gen = UINT64_MAX;
 		catalogd_wake(c);
 		break;
 	case PROC_PROXYD:
@@ -55,10 +59,10 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 	unsigned	 worker = child_peer_worker(child);
 
 	if (peer == PROC_DNSD) {
-		c->dns[worker] = l;
-		c->unanswered[worker] = 0;
-		if (worker >= c->ndns)
-			c->ndns = worker + 1;
+		c->dns->link[worker] = l;
+		c->dns->unanswered[worker] = 0;
+		if (worker >= c->dns->n)
+			c->dns->n = worker + 1;
 	}
 	if (!c->started)
 		return;
@@ -96,9 +100,9 @@ catalogd_links_start(struct catalogd *c)
 		if (p != PROC_DISCOD && p != PROC_CATALOGD && p != PROC_DNSD &&
 		    (l = child_link(c->child, (enum proc)p)) != NULL)
 			link_up(c, (enum proc)p, l);
-	for (i = 0; i < c->ndns; i++)
-		if (c->dns[i] != NULL)
-			link_up(c, PROC_DNSD, c->dns[i]);
+	for (i = 0; i < c->dns->n; i++)
+		if (c->dns->link[i] != NULL)
+			link_up(c, PROC_DNSD, c->dns->link[i]);
 }
 
 static void
@@ -130,8 +134,7 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 			route_answer(c->route, m);
 		break;
 	case IMSG_PROXY_STATUS:
-		c->mesh.outdated |= sidecars_observed(c->sidecars, m);
-		catalogd_wake(c);
+		catalogd_mesh_observed(c, m);
 		break;
 	case IMSG_PORTS_SEEN:
 		catalogd_mesh_confirmed(c);
@@ -202,7 +205,7 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		catalogd_dns_verdict(c, m);
 		break;
 	case IMSG_UNANSWERED:
-		c->unanswered[child_peer_worker(child)] = m->body[0];
+		c->dns->unanswered[child_peer_worker(child)] = m->body[0];
 		break;
 	default:
 		imsg_fault(m, NULL);

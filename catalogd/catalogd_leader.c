@@ -14,7 +14,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_notes.h"
 #include "catalogd/server/core/dispatch.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -45,7 +47,7 @@ static uint64_t
 next_look(struct catalogd *c)
 {
 	struct leader	*l = c->leader;
-	uint64_t	 ms = LOOK_MS + MEMBER_MS * c->npeers;
+	uint64_t	 ms = LOOK_MS + MEMBER_MS * c->lan.npeers;
 
 	if (c->server != NULL)
 		return LOOK_MS;
@@ -62,9 +64,10 @@ leader_tell_dns(struct catalogd *c)
 
 	if (leader_is_away(c))
 		source = c->cat.serve_gossip ? SOURCE_AGENTS : SOURCE_LAST;
-	for (i = 0; i < c->ndns; i++)
-		if (c->dns[i] != NULL)
-			ipc_send(c->dns[i], IMSG_SOURCE, 0, &source, 1, -1);
+	for (i = 0; i < c->dns->n; i++)
+		if (c->dns->link[i] != NULL)
+			ipc_send(c->dns->link[i], IMSG_SOURCE, 0, &source, 1,
+			    -1);
 }
 
 static void

@@ -2,11 +2,15 @@
  * catalogd's copy of the LAN members, and the gossip events that it sends and
  * receives.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/api/user_event.h"
-#include "catalogd/context.h"
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_notes.h"
+#include "catalogd/catalogd_phase.h"
+#include "catalogd/catalogd_roots.h"
+#include "catalogd/catalogd_standby.h"
+#include "catalogd/handlers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/version_gate.h"
@@ -18,59 +22,6 @@
 #define GONE_KEPT_MS	(24 * 3600 * 1000ull)	/* the lifetime of a view */
 
 /* ---- members ---- */
-
-static int
-peer_cmp(const struct peer *a, const struct peer *b)
-{
-	return strcmp(a->name, b->name);
-}
-
-RB_GENERATE(peers, peer, entry, peer_cmp)
-RB_GENERATE(server_peers, peer, server_entry, peer_cmp)
-
-static void
-peer_set_was_server(struct catalogd *c, struct peer *p, bool was_server)
-{
-	if (was_server && !p->was_server)
-		RB_INSERT(server_peers, &c->server_peers, p);
-	else if (!was_server && p->was_server)
-		RB_REMOVE(server_peers, &c->server_peers, p);
-	p->was_server = was_server;
-}
-
-static void
-peer_set_queued(struct catalogd *c, struct peer *p, bool queued)
-{
-	if (queued && !p->queued)
-		LIST_INSERT_HEAD(&c->unnamed_peers, p, unnamed_entry);
-	else if (!queued && p->queued)
-		LIST_REMOVE(p, unnamed_entry);
-	p->queued = queued;
-}
-
-static void
-peer_free(struct catalogd *c, struct peer *p)
-{
-	RB_REMOVE(peers, &c->peers, p);
-	c->npeers--;
-	c->nservers -= p->server;
-	c->servers_changed |= p->was_server;
-	peer_set_was_server(c, p, false);
-	peer_set_queued(c, p, false);
-	free(p->name);
-	free(p->address);
-	free(p->roots);
-	free(p);
-}
-
-void
-catalogd_peers_clear(struct catalogd *c)
-{
-	struct peer	*p;
-
-	while ((p = RB_ROOT(&c->peers)) != NULL)
-		peer_free(c, p);
-}
 
 /* Is it a server of this datacenter that gossip lists as alive? */
 static bool
@@ -126,17 +77,17 @@ peer_update(struct catalogd *c, const struct member *m)
 	bool		 server = is_server(c, m), consul;
 
 	key.name = m->name;
-	p = RB_FIND(peers, &c->peers, &key);
+	p = RB_FIND(peers, &c->lan.peers, &key);
 	if (m->status == MEMBER_NONE) {
 		if (p != NULL)
-			peer_free(c, p);
+			peer_free(&c->lan, p);
 		return;
 	}
 	if (p == NULL) {
 		p = xcalloc(1, sizeof(*p));
 		p->name = xstrdup(str_or(m->name, ""));
-		RB_INSERT(peers, &c->peers, p);
-		c->npeers++;
+		RB_INSERT(peers, &c->lan.peers, p);
+		c->lan.npeers++;
 	}
 	p->seen = true;
 	p->lost = 0;
@@ -144,10 +95,10 @@ peer_update(struct catalogd *c, const struct member *m)
 	str_set(&p->address, m->addr);
 	p->external_checks = strmap_get(&m->tags, TAG_EXTERNAL_CHECKS) != NULL;
 	p->gossip_port = (uint16_t)m->port;
-	c->servers_changed |= server || p->was_server;
+	c->lan.servers_changed |= server || p->was_server;
 	if (m->status == MEMBER_ALIVE)
-		peer_set_was_server(c, p, server);
-	peer_set_queued(c, p, m->status == MEMBER_ALIVE && !p->named);
+		peer_set_was_server(&c->lan, p, server);
+	peer_set_queued(&c->lan, p, m->status == MEMBER_ALIVE && !p->named);
 	before = p->id;
 	p->id = hash;
 	consul = server && strmap_get(&m->tags, "disco") == NULL;
@@ -158,18 +109,18 @@ peer_update(struct catalogd *c, const struct member *m)
 	p->streams = offered_streams(strmap_get(&m->tags, "disco"));
 	if (server && is_guard(m))
 		views_guard(c->views, uses_acls(m));
-	steps_look(c, p, m);
+	phases_look(c, p, m);
 	roots_look(c, p, m);
 	if (server == p->server)
 		return;
 	p->server = server;
 	if (server) {
-		c->nservers++;
+		c->lan.nservers++;
 		catalogd_server_up(c);
 		return;
 	}
 	leader_doubt(c);
-	if (--c->nservers == 0 && c->server == NULL)
+	if (--c->lan.nservers == 0 && c->server == NULL)
 		views_lost(c->views);
 }
 
@@ -181,8 +132,8 @@ catalogd_member(const char *node, bool member, const char **address, void *arg)
 
 	key.name = (char *)(uintptr_t)node;
 	/* A node that joins does not learn about failed members. */
-	if ((p = RB_FIND(peers, &c->peers, &key)) == NULL)
-		return member && c->seen_pool ? MEMBER_FAILED : MEMBER_NONE;
+	if ((p = RB_FIND(peers, &c->lan.peers, &key)) == NULL)
+		return member && c->lan.seen_pool ? MEMBER_FAILED : MEMBER_NONE;
 	if (address != NULL)
 		*address = p->address;
 	return p->status;
@@ -194,7 +145,7 @@ catalogd_review_streams(struct catalogd *c)
 	enum list_streams	 use = STREAMS_ALL;
 	struct peer		*p;
 
-	RB_FOREACH(p, server_peers, &c->server_peers)
+	RB_FOREACH(p, server_peers, &c->lan.server_peers)
 		if (c->server == NULL && p->server && p->streams < use)
 			use = p->streams;
 	lists_set_streams(c->lists, c->cat.streaming ? use : STREAMS_NONE);
@@ -207,10 +158,10 @@ members_counted(struct catalogd *c)
 	views_members(c->views);
 	notes_names(c);
 	notes_changed(c);
-	sync_members(c->sync, c->npeers);
-	coord_send_members(c->coord, c->npeers);
+	sync_members(c->sync, c->lan.npeers);
+	coord_send_members(c->coord, c->lan.npeers);
 	standby_review(c);
-	steps_review(c);
+	phases_review(c);
 	roots_review(c);
 	known_servers_review(c);
 	catalogd_wake(c);
@@ -228,7 +179,7 @@ catalogd_on_member(struct catalogd *c, const struct imsg *im)
 	datacenters_member(gossip_datacenters(c->gossip), &m);
 	if (!m.wan && !str_empty(m.name)) {
 		peer_update(c, &m);
-		if (!c->members_telling)
+		if (!c->lan.listing)
 			members_counted(c);
 	}
 	schema_clear(&member_schema, &m);
@@ -239,9 +190,9 @@ catalogd_on_members_begin(struct catalogd *c)
 {
 	struct peer	*p;
 
-	c->members_telling = true;
+	c->lan.listing = true;
 	views_said_begin(c->views);
-	RB_FOREACH(p, peers, &c->peers)
+	RB_FOREACH(p, peers, &c->lan.peers)
 		p->seen = false;
 	if (c->server != NULL)
 		server_members_begin(c->server);
@@ -266,11 +217,11 @@ catalogd_on_members_end(struct catalogd *c, const struct imsg *m)
 {
 	struct peer	*p, *next;
 
-	RB_FOREACH_SAFE(p, peers, &c->peers, next)
+	RB_FOREACH_SAFE(p, peers, &c->lan.peers, next)
 		if (!p->seen && !is_gone(p, ev_now(c->ev)))
-			peer_free(c, p);
-	c->members_telling = false;
-	c->seen_pool = false;
+			peer_free(&c->lan, p);
+	c->lan.listing = false;
+	c->lan.seen_pool = false;
 	views_said_end(c->views);
 	datacenters_end(gossip_datacenters(c->gossip));
 	if (c->server != NULL) {

@@ -4,9 +4,11 @@
  * has confirmed the list of ports, so no check can reach it.  The file of the
  * ports also holds the reserved IDs (agent/reserved_ids.h).
  */
+#include <stdlib.h>
+
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
-#include "catalogd/context.h"
+#include "catalogd/catalogd_mesh.h"
 #include "catalogd/sidecar/sidecars.h"
 
 /*
@@ -17,17 +19,26 @@
 #define ANNOUNCE_MAX_MS	500
 #define RECORD_PAUSE_MS	50
 
+/* announced and recorded count changes. */
+struct catalogd_mesh {
+	struct mesh_ports	 sent;		/* to checkd */
+	uint64_t		 announced, recorded;
+	uint64_t		 announce_at, record_at; /* earliest */
+	bool			 outdated;	/* the list may have changed */
+	bool			 unconfirmed;	/* checkd has yet to respond */
+};
+
 static void
 confirm(struct catalogd *c)
 {
-	c->mesh.unconfirmed = false;
-	sidecars_confirm(c->sidecars, c->mesh.announced);
+	c->mesh->unconfirmed = false;
+	sidecars_confirm(c->sidecars, c->mesh->announced);
 }
 
 static void
 announce(struct catalogd *c, bool new_link)
 {
-	struct catalogd_mesh	*m = &c->mesh;
+	struct catalogd_mesh	*m = c->mesh;
 	struct ipc		*checkd = child_link(c->child, PROC_CHECKD);
 	struct mesh_ports	 list;
 
@@ -58,15 +69,15 @@ static void
 record(struct catalogd *c)
 {
 	ports_decide(c->agent->ports);
-	if (c->mesh.recorded != record_version(c))
+	if (c->mesh->recorded != record_version(c))
 		agent_files_save_claims(c->files, c->agent);
-	c->mesh.recorded = record_version(c);
+	c->mesh->recorded = record_version(c);
 }
 
 uint64_t
 catalogd_mesh_run(struct catalogd *c, uint64_t now)
 {
-	struct catalogd_mesh	*m = &c->mesh;
+	struct catalogd_mesh	*m = c->mesh;
 	uint64_t		 at = ports_run(c->agent->ports, now);
 	uint64_t		 pause_ms;
 
@@ -104,9 +115,23 @@ catalogd_mesh_confirmed(struct catalogd *c)
 }
 
 void
+catalogd_mesh_observed(struct catalogd *c, const struct imsg *m)
+{
+	c->mesh->outdated |= sidecars_observed(c->sidecars, m);
+}
+
+void
+catalogd_mesh_start(struct catalogd *c)
+{
+	c->mesh = xcalloc(1, sizeof(*c->mesh));
+}
+
+void
 catalogd_mesh_stop(struct catalogd *c)
 {
-	if (c->started)
-		record(c);
-	schema_clear(&mesh_ports_schema, &c->mesh.sent);
+	if (c->mesh == NULL)
+		return;
+	record(c);
+	schema_clear(&mesh_ports_schema, &c->mesh->sent);
+	free(c->mesh);
 }

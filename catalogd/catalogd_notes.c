@@ -13,7 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_notes.h"
 #include "common/base/log.h"
 #include "common/model/owner.h"
 #include "common/privsep/condition.h"
@@ -41,6 +43,7 @@ struct notes_own {
 	bool		 full;		/* which was logged */
 	bool		 told;		/* gossipd knows them, by hash */
 	uint64_t	 hash;
+	uint64_t	 sync_ms;	/* see notes_sync_began() */
 };
 
 static void
@@ -332,13 +335,13 @@ late_at(struct catalogd *c, uint64_t now)
 	bool			 silent = !c->cat.serve_gossip || c->leaving;
 	uint64_t		 at = UINT64_MAX;
 
-	if (silent || (c->nservers > 0 && sync_heard(c->sync) != SYNC_ALONE &&
-	    !leader_is_away(c)))
+	if (silent || (c->lan.nservers > 0 &&
+	    sync_heard(c->sync) != SYNC_ALONE && !leader_is_away(c)))
 		o->alone_at = 0;
 	else if (o->alone_at == 0)
 		o->alone_at = now + ALONE_MS;
-	if (!silent && c->sync_call != NULL)
-		at = c->sync_ms + SLOW_MS;
+	if (!silent && o->sync_ms != 0)
+		at = o->sync_ms + SLOW_MS;
 	return o->alone_at != 0 && o->alone_at < at ? o->alone_at : at;
 }
 
@@ -352,7 +355,7 @@ notes_run(struct catalogd *c, uint64_t now)
 		return o->at;
 	o->changed = false;
 	o->at = UINT64_MAX;
-	if (c->npeers < 2 || (c->nservers > 0 &&
+	if (c->lan.npeers < 2 || (c->lan.nservers > 0 &&
 	    sync_heard(c->sync) == SYNC_UNTRIED))
 		return UINT64_MAX;
 	at = late_at(c, now);
@@ -371,6 +374,13 @@ notes_changed(struct catalogd *c)
 {
 	if (c->notes != NULL)
 		c->notes->changed = true;
+}
+
+void
+notes_sync_began(struct catalogd *c, uint64_t at_ms)
+{
+	c->notes->sync_ms = at_ms;
+	notes_changed(c);
 }
 
 /* ---- gossipd ---- */
@@ -396,7 +406,7 @@ notes_names(struct catalogd *c)
 	if (c->server == NULL || !leader_is_away(c) || !c->cat.serve_gossip)
 		return;
 	views_said_names(c->views, say_name, c);
-	while ((p = LIST_FIRST(&c->unnamed_peers)) != NULL) {
+	while ((p = LIST_FIRST(&c->lan.unnamed_peers)) != NULL) {
 		LIST_REMOVE(p, unnamed_entry);
 		p->queued = false;
 		p->named = true;
@@ -413,7 +423,7 @@ notes_heard(struct catalogd *c, const struct imsg *im)
 		return;
 	/* Nobody's: gossipd has heard of all who live. */
 	if (str_empty(m.node)) {
-		c->seen_pool = true;
+		c->lan.seen_pool = true;
 		views_members(c->views);
 	} else {
 		views_said(c->views, &m);

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_phase.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "common/base/addr.h"
 #include "common/base/rng.h"
@@ -33,7 +33,7 @@
 /* Any member can change the gossip key without telling the leader. */
 #define RECORD_MS	5000
 
-struct steps {
+struct phases {
 	struct ev_timer		*follow;
 	uint64_t		 backoff_ms;
 	uint64_t		 due;		/* phase_due() when last seen */
@@ -51,17 +51,6 @@ own_order(const struct catalogd *c)
 
 /* ---- following ---- */
 
-static bool
-peer_address(const struct peer *p, char addr[ADDR_TEXT_MAX])
-{
-	struct sockaddr_storage	a;
-
-	if (addr_parse(str_or(p->address, ""), p->port, &a) == -1)
-		return false;
-	addr_text(&a, addr, ADDR_TEXT_MAX);
-	return true;
-}
-
 /*
  * Chooses a server whose tag is ahead of this node, among the allowed addresses
  * unless that is NULL.  The choice is random, so that a false tag cannot hide a
@@ -77,7 +66,7 @@ choose_ahead(struct catalogd *c, const struct strs *allowed,
 	uint64_t	 own = own_order(c);
 	uint32_t	 n = 0;
 
-	RB_FOREACH(p, server_peers, &c->server_peers) {
+	RB_FOREACH(p, server_peers, &c->lan.server_peers) {
 		if (!p->server || p->order <= own || !peer_address(p, addr) ||
 		    (allowed != NULL && !strs_has(allowed, addr)))
 			continue;
@@ -107,7 +96,7 @@ on_phase(enum call_status status, const char *error, const uint8_t *body,
 	struct catalogd		*c = arg;
 	struct phase_status	 a;
 
-	c->steps->phase_call = NULL;
+	c->phases->phase_call = NULL;
 	if (status == CALL_ERROR && err_is_unknown_method(error))
 		follow_server(c, NULL);
 	if (status != CALL_OK ||
@@ -122,7 +111,7 @@ static void
 on_follow(void *arg)
 {
 	struct catalogd		*c = arg;
-	struct steps		*s = c->steps;
+	struct phases		*s = c->phases;
 	struct dc_request	 q = { .datacenter = c->conf.datacenter };
 	struct secure_request	 due = { 0 };
 	char			 addr[ADDR_TEXT_MAX];
@@ -145,7 +134,7 @@ on_follow(void *arg)
 
 /* A false tag must not delay a real change by having raised the backoff. */
 static void
-reset_backoff(struct steps *s)
+reset_backoff(struct phases *s)
 {
 	if (s->backoff_ms > AGAIN_MS)
 		ev_timer_set(s->follow, AGAIN_MS);
@@ -153,7 +142,7 @@ reset_backoff(struct steps *s)
 }
 
 void
-steps_look(struct catalogd *c, struct peer *p, const struct member *m)
+phases_look(struct catalogd *c, struct peer *p, const struct member *m)
 {
 	uint64_t	before = p->order;
 
@@ -161,15 +150,15 @@ steps_look(struct catalogd *c, struct peer *p, const struct member *m)
 	    NULL, 10);
 	p->port = (uint16_t)strtoul(str_or(strmap_get(&m->tags, "port"), ""),
 	    NULL, 10);
-	if (c->steps != NULL && p->server && p->order != before)
-		reset_backoff(c->steps);
+	if (c->phases != NULL && p->server && p->order != before)
+		reset_backoff(c->phases);
 }
 
 void
-steps_review(struct catalogd *c)
+phases_review(struct catalogd *c)
 {
-	if (c->steps != NULL && !ev_timer_pending(c->steps->follow))
-		ev_timer_set(c->steps->follow, 0);
+	if (c->phases != NULL && !ev_timer_pending(c->phases->follow))
+		ev_timer_set(c->phases->follow, 0);
 }
 
 /* ---- recording ---- */
@@ -182,7 +171,7 @@ on_key(enum call_status status, const char *error, const uint8_t *body,
 	struct keyring_response	 k = { 0 };
 
 	(void)error;
-	c->steps->key_call = NULL;
+	c->phases->key_call = NULL;
 	if (status == CALL_OK)
 		(void)schema_decode_all(&keyring_response_schema, body, len, &k,
 		    NULL);
@@ -195,7 +184,7 @@ static void
 on_record(void *arg)
 {
 	struct catalogd		*c = arg;
-	struct steps		*s = c->steps;
+	struct phases		*s = c->phases;
 	char			 own[] = "own";
 	struct gossip_keyring	 q = { .operation = own };
 
@@ -208,10 +197,10 @@ on_record(void *arg)
 }
 
 void
-steps_changed(void *arg)
+phases_changed(void *arg)
 {
 	struct catalogd	*c = arg;
-	struct steps	*s = c->steps;
+	struct phases	*s = c->phases;
 	uint64_t	 due;
 
 	if (s == NULL || c->server == NULL)
@@ -227,18 +216,18 @@ steps_changed(void *arg)
 /* ---- the module ---- */
 
 void
-steps_start(struct catalogd *c)
+phases_start(struct catalogd *c)
 {
-	c->steps = xcalloc(1, sizeof(*c->steps));
-	c->steps->follow = ev_timer_new(c->ev, on_follow, c);
-	c->steps->record = ev_timer_new(c->ev, on_record, c);
-	steps_changed(c);
+	c->phases = xcalloc(1, sizeof(*c->phases));
+	c->phases->follow = ev_timer_new(c->ev, on_follow, c);
+	c->phases->record = ev_timer_new(c->ev, on_record, c);
+	phases_changed(c);
 }
 
 void
-steps_stop(struct catalogd *c)
+phases_stop(struct catalogd *c)
 {
-	struct steps	*s = c->steps;
+	struct phases	*s = c->phases;
 
 	if (s == NULL)
 		return;
@@ -249,5 +238,5 @@ steps_stop(struct catalogd *c)
 	ev_timer_free(s->follow);
 	ev_timer_free(s->record);
 	free(s);
-	c->steps = NULL;
+	c->phases = NULL;
 }

@@ -11,7 +11,8 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/alias.h"
-#include "catalogd/context.h"
+#include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_rights.h"
 #include "catalogd/server/core/authz.h"
 #include "common/acl/catalog_rules.h"
 #include "common/base/duration.h"
@@ -24,6 +25,13 @@
  */
 #define REST_FACTOR	15
 #define REST_MAX_MS	250
+
+struct token_review {
+	struct ev_timer	*timer;
+	uint64_t	 due_ms;	/* if the timer is pending */
+	uint64_t	 rest_ms;	/* the earliest time for the next one */
+	uint64_t	 dns_token;	/* a hash of the token of DNS */
+};
 
 static int64_t
 wall_ns(void *arg)
@@ -52,19 +60,19 @@ catalogd_judge(const char *secret, const struct acl **acl, const char **why,
 	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, why);
 }
 
-/* Schedules a review for at_ms, a time of ev_now(), or for review_rest_ms. */
+/* Schedules a review for at_ms, a time of ev_now(), or after the rest. */
 static void
 review_by(struct catalogd *c, uint64_t at_ms)
 {
 	uint64_t	now = ev_now(c->ev);
 
-	if (at_ms < c->review_rest_ms)
-		at_ms = c->review_rest_ms;
+	if (at_ms < c->review->rest_ms)
+		at_ms = c->review->rest_ms;
 	if (at_ms == UINT64_MAX ||
-	    (ev_timer_pending(c->review) && c->review_ms <= at_ms))
+	    (ev_timer_pending(c->review->timer) && c->review->due_ms <= at_ms))
 		return;
-	c->review_ms = at_ms;
-	ev_timer_set(c->review, at_ms > now ? at_ms - now : 0);
+	c->review->due_ms = at_ms;
+	ev_timer_set(c->review->timer, at_ms > now ? at_ms - now : 0);
 }
 
 static void
@@ -86,7 +94,8 @@ catalogd_rights_start(struct catalogd *c)
 	ops.wall_ns = wall_ns;
 	ops.resolved = review_soon;
 	ops.resolved_arg = c;
-	c->review = ev_timer_new(c->ev, catalogd_rights_changed, c);
+	c->review = xcalloc(1, sizeof(*c->review));
+	c->review->timer = ev_timer_new(c->ev, catalogd_rights_changed, c);
 	c->tokens = tokens_new(str_or(child_dir(c->child), ""));
 	c->rights = rights_new(c->ev, &ops, c->tokens);
 	catalogd_rights_configure(c);
@@ -110,10 +119,12 @@ catalogd_rights_configure(struct catalogd *c)
 void
 catalogd_rights_stop(struct catalogd *c)
 {
-	ev_timer_free(c->review);
-	wb_free(&c->dns_rules);
-	acl_drop(c->dns_acl);
-	c->dns_acl = NULL;
+	if (c->review != NULL)
+		ev_timer_free(c->review->timer);
+	free(c->review);
+	wb_free(&c->dns->rules);
+	acl_drop(c->dns->acl);
+	c->dns->acl = NULL;
 	rights_free(c->rights);
 	tokens_free(c->tokens);
 }
@@ -140,20 +151,12 @@ follow(struct catalogd *c, const char *token, const struct acl **acl,
 	return found == RIGHTS_KNOWN ? TOKEN_VALID : TOKEN_DENIED;
 }
 
-void
-catalogd_send_dns_rules(struct catalogd *c, struct ipc *l)
-{
-	if (l != NULL && c->dns_rules.len > 0 && rights_enabled(c->rights))
-		ipc_send(l, IMSG_DNS_RULES, 0, c->dns_rules.p, c->dns_rules.len,
-		    -1);
-}
-
 static void
 set_dns_acl(struct catalogd *c, const struct acl *acl)
 {
-	const struct acl	*old = c->dns_acl;
+	const struct acl	*old = c->dns->acl;
 
-	c->dns_acl = acl != NULL ? acl_hold(acl) : NULL;
+	c->dns->acl = acl != NULL ? acl_hold(acl) : NULL;
 	acl_drop(old);
 }
 
@@ -164,15 +167,15 @@ set_dns_rules(struct catalogd *c, const struct acl *acl)
 	struct wbuf	w;
 	bool		same;
 
-	if (acl == c->dns_acl && c->dns_rules.len > 0)
+	if (acl == c->dns->acl && c->dns->rules.len > 0)
 		return false;
 	set_dns_acl(c, acl);
 	wb_init(&w, 0);
 	acl_catalog_encode(acl, &w);
-	same = w.len == c->dns_rules.len &&
-	    memcmp(w.p, c->dns_rules.p, w.len) == 0;
-	wb_free(&c->dns_rules);
-	c->dns_rules = w;
+	same = w.len == c->dns->rules.len &&
+	    memcmp(w.p, c->dns->rules.p, w.len) == 0;
+	wb_free(&c->dns->rules);
+	c->dns->rules = w;
 	return !same;
 }
 
@@ -189,11 +192,11 @@ review_dns(struct catalogd *c, uint64_t *next_ms)
 	unsigned		 i;
 
 	/* Blocking queries would otherwise keep using the previous token. */
-	if (hash != c->dns_token && c->started)
+	if (hash != c->review->dns_token && c->started)
 		views_lost(c->views);
-	c->dns_token = hash;
+	c->review->dns_token = hash;
 	if (follow(c, NULL, &acl, next_ms) == TOKEN_UNCONFIRMED) {
-		if (c->dns_rules.len == 0)
+		if (c->dns->rules.len == 0)
 			set_dns_acl(c, rights_last(c->rights, token));
 		return;
 	}
@@ -206,8 +209,8 @@ review_dns(struct catalogd *c, uint64_t *next_ms)
 		    tokens_get(c->tokens, TOKEN_DEFAULT)) == 0 ? "default" :
 		    "dns");
 	catalogd_names(c);
-	for (i = 0; i < c->ndns; i++)
-		catalogd_send_dns_rules(c, c->dns[i]);
+	for (i = 0; i < c->dns->n; i++)
+		catalogd_send_dns_rules(c, c->dns->link[i]);
 	views_refetch(c->views);
 }
 
@@ -244,7 +247,7 @@ catalogd_rights_changed(void *arg)
 		agent_aliases(c->agent, ev_now(c->ev));
 	}
 	rest_ms = (ev_hrtime() - began_ns) * REST_FACTOR / NS_PER_MS;
-	c->review_rest_ms = ev_now(c->ev) +
+	c->review->rest_ms = ev_now(c->ev) +
 	    (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
 	review_by(c, v.next_ms);
 }
@@ -284,20 +287,6 @@ catalogd_token_not_found(const char *token, void *arg)
 
 	rights_not_found(c->rights, reader_token(c, token));
 	review_soon(c);
-}
-
-/* ---- DNS ---- */
-
-bool
-catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
-    const char *name)
-{
-	if (c->dns_acl == NULL)
-		return false;	/* an unknown token, or not known yet */
-	if (kind == VIEW_SERVICE || kind == VIEW_CONNECT)
-		return acl_allows(c->dns_acl, ACL_SERVICE, MAY_READ, name);
-	return kind != VIEW_NODE ||
-	    acl_allows(c->dns_acl, ACL_NODE, MAY_READ, name);
 }
 
 /* ---- without servers ---- */

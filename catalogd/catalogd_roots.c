@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_roots.h"
 #include "catalogd/server/ca/cluster_ca.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
@@ -29,6 +29,12 @@
 /* For each member: clients do not come to the servers all at once. */
 #define SPREAD_MS	5
 
+struct roots {
+	struct ev_timer	*timer;
+	uint64_t	 ms;		/* until the next attempt */
+	bool		 strange;	/* see is_strange() */
+};
+
 /* A server that knows others is worth another attempt at once. */
 void
 roots_look(struct catalogd *c, struct peer *p, const struct member *m)
@@ -39,8 +45,8 @@ roots_look(struct catalogd *c, struct peer *p, const struct member *m)
 		return;
 	str_set(&p->roots, roots);
 	if (p->server && c->roots != NULL) {
-		ev_timer_stop(c->roots);
-		c->roots_ms = 0;
+		ev_timer_stop(c->roots->timer);
+		c->roots->ms = 0;
 	}
 }
 
@@ -49,14 +55,13 @@ roots_look(struct catalogd *c, struct peer *p, const struct member *m)
 static char *
 find_other(struct catalogd *c)
 {
-	struct sockaddr_storage	 a;
 	struct peer		*p, *one = NULL;
 	struct rng		 r;
 	char			 addr[ADDR_TEXT_MAX];
 	uint32_t		 n = 0, same = 0;
 
 	rng_seed_os(&r);
-	RB_FOREACH(p, server_peers, &c->server_peers) {
+	RB_FOREACH(p, server_peers, &c->lan.server_peers) {
 		if (!p->server || p->status != MEMBER_ALIVE ||
 		    str_empty(p->roots))
 			continue;
@@ -65,10 +70,8 @@ find_other(struct catalogd *c)
 		else if (rng_below(&r, ++n) == 0)
 			one = p;
 	}
-	if (one == NULL || same > n || addr_parse(str_or(one->address, ""),
-	    one->port, &a) == -1)
+	if (one == NULL || same > n || !peer_address(one, addr))
 		return NULL;
-	addr_text(&a, addr, sizeof(addr));
 	return xstrdup(addr);
 }
 
@@ -97,7 +100,7 @@ is_strange(struct catalogd *c)
 	bool		 strange = false;
 
 	(void)snprintf(own, sizeof(own), "%s", str_or(c->conf.roots, ""));
-	RB_FOREACH(p, server_peers, &c->server_peers) {
+	RB_FOREACH(p, server_peers, &c->lan.server_peers) {
 		if (!p->server || p->status != MEMBER_ALIVE ||
 		    str_empty(p->roots) ||
 		    strcmp(p->name, c->conf.node_name) == 0)
@@ -116,12 +119,12 @@ warn_strange(struct catalogd *c)
 	bool	 strange = c->server != NULL && !str_empty(c->conf.roots) &&
 		    is_strange(c);
 
-	if (strange && !c->strange)
+	if (strange && !c->roots->strange)
 		log_warnx("no other server trusts the root CA that signed this "
 		    "server's certificate; if this server was down during a CA "
 		    "rotation, start it with a new ticket from \"discoctl "
 		    "ticket -server -node=%s\"", c->conf.node_name);
-	c->strange = strange;
+	c->roots->strange = strange;
 }
 
 static void
@@ -134,12 +137,12 @@ on_roots(void *arg)
 	if (is_behind(c, &e)) {
 		ipc_send_schema(child_parent(c->child), IMSG_ROOTS, 0,
 		    &errand_schema, &e);
-		c->roots_ms = c->roots_ms == 0 ? AGAIN_MS :
-		    c->roots_ms < AGAIN_MAX_MS / 2 ? 2 * c->roots_ms :
+		c->roots->ms = c->roots->ms == 0 ? AGAIN_MS :
+		    c->roots->ms < AGAIN_MAX_MS / 2 ? 2 * c->roots->ms :
 		    AGAIN_MAX_MS;
-		ev_timer_set(c->roots, c->roots_ms);
+		ev_timer_set(c->roots->timer, c->roots->ms);
 	} else
-		c->roots_ms = 0;
+		c->roots->ms = 0;
 	schema_clear(&errand_schema, &e);
 }
 
@@ -150,24 +153,28 @@ roots_review(void *arg)
 	struct rng	 r;
 	uint64_t	 spread = 0;
 
-	if (c->roots == NULL || ev_timer_pending(c->roots))
+	if (c->roots == NULL || ev_timer_pending(c->roots->timer))
 		return;
 	if (c->server == NULL) {
 		rng_seed_os(&r);
-		spread = rng_below(&r, (uint32_t)(c->npeers * SPREAD_MS + 1));
+		spread = rng_below(&r,
+		    (uint32_t)(c->lan.npeers * SPREAD_MS + 1));
 	}
-	ev_timer_set(c->roots, spread);
+	ev_timer_set(c->roots->timer, spread);
 }
 
 void
 roots_start(struct catalogd *c)
 {
-	c->roots = ev_timer_new(c->ev, on_roots, c);
+	c->roots = xcalloc(1, sizeof(*c->roots));
+	c->roots->timer = ev_timer_new(c->ev, on_roots, c);
 }
 
 void
 roots_stop(struct catalogd *c)
 {
-	ev_timer_free(c->roots);
+	if (c->roots != NULL)
+		ev_timer_free(c->roots->timer);
+	free(c->roots);
 	c->roots = NULL;
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/context.h"
+#include "catalogd/catalogd_standby.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 
@@ -28,7 +28,7 @@ next_server(struct catalogd *c)
 	struct standby	*s = c->standby;
 	struct peer	*p, *first = NULL, *next = NULL;
 
-	RB_FOREACH(p, server_peers, &c->server_peers) {
+	RB_FOREACH(p, server_peers, &c->lan.server_peers) {
 		if (p->consul)
 			return NULL;
 		if (!p->server)

@@ -2,12 +2,23 @@
  * The calls of anti-entropy, and those that tell the servers this node's
  * coordinate.
  */
-#include "catalogd/context.h"
+#include <stdlib.h>
+
+#include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_notes.h"
+#include "catalogd/catalogd_sync.h"
+#include "catalogd/handlers.h"
 #include "common/types/errors.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */
 #define COORD_ASK_MS	5000
 #define COORD_SEND_MS	30000
+
+struct sync_calls {
+	struct route_call	*sync;
+	struct call		*ask;	/* for the coordinate, to gossipd */
+	struct route_call	*coord;
+};
 
 /* The error does not say which token was unknown, so a lookup decides. */
 static void
@@ -26,7 +37,7 @@ on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
 {
 	struct catalogd	*c = arg;
 
-	c->sync_call = NULL;
+	c->sync_calls->sync = NULL;
 	if (status != CALL_OK && error == NULL)
 		error = "no response";
 	doubt_agent_token(c, status, error);
@@ -34,7 +45,7 @@ on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
 	    ev_now(c->ev));
 	if (sync_heard(c->sync) == SYNC_ALONE)
 		leader_doubt(c);
-	notes_changed(c);
+	notes_sync_began(c, 0);
 	catalogd_wake(c);
 }
 
@@ -43,10 +54,9 @@ sync_call(const char *method, struct schema *s, const void *body, void *arg)
 {
 	struct catalogd	*c = arg;
 
-	c->sync_ms = ev_now(c->ev);
-	notes_changed(c);
-	c->sync_call = route_call(method, s, body, SYNC_MS, on_sync_answer, c,
-	    c->route);
+	notes_sync_began(c, ev_now(c->ev));
+	c->sync_calls->sync = route_call(method, s, body, SYNC_MS,
+	    on_sync_answer, c, c->route);
 }
 
 /* ---- this node's coordinate ---- */
@@ -60,7 +70,7 @@ on_coord(enum call_status status, const char *error, const uint8_t *p,
 	bool				 good;
 
 	(void)error;
-	c->coord_ask = NULL;
+	c->sync_calls->ask = NULL;
 	good = status == CALL_OK && schema_decode_all(
 	    &gossip_coordinates_schema, p, len, &a, &error) == 0;
 	/* Without a vector they are turned off. */
@@ -77,7 +87,7 @@ coord_ask(void *arg)
 	struct catalogd				*c = arg;
 	struct gossip_coordinates_request	 q = { 0 };
 
-	c->coord_ask = gossip_ask(c->gossip, "Gossip.Coordinates",
+	c->sync_calls->ask = gossip_ask(c->gossip, "Gossip.Coordinates",
 	    &gossip_coordinates_request_schema, &q, COORD_ASK_MS, on_coord, c);
 }
 
@@ -89,7 +99,7 @@ on_coord_sent(enum call_status status, const char *error, const uint8_t *p,
 
 	(void)p;
 	(void)len;
-	c->coord_call = NULL;
+	c->sync_calls->coord = NULL;
 	if (status != CALL_OK && error == NULL)
 		error = "no response";
 	doubt_agent_token(c, status, error);
@@ -103,7 +113,7 @@ coord_send(const struct coordinate_update *u, void *arg)
 {
 	struct catalogd	*c = arg;
 
-	c->coord_call = route_call("Coordinate.Update",
+	c->sync_calls->coord = route_call("Coordinate.Update",
 	    &coordinate_update_schema, u, COORD_SEND_MS, on_coord_sent, c,
 	    c->route);
 }
@@ -114,9 +124,33 @@ coord_log(bool warning, const char *text, void *arg)
 	catalogd_log(warning, NULL, text, arg);
 }
 
-const struct sync_ops catalogd_sync_ops = {
-	.call = sync_call, .log = catalogd_log
-};
-const struct coord_send_ops catalogd_coord_ops = {
-	.ask = coord_ask, .send = coord_send, .log = coord_log
-};
+void
+catalogd_sync_start(struct catalogd *c, uint64_t seed)
+{
+	const struct sync_ops		ops = {
+		.call = sync_call, .log = catalogd_log, .arg = c
+	};
+	const struct coord_send_ops	coord = {
+		.ask = coord_ask, .send = coord_send, .log = coord_log, .arg = c
+	};
+
+	c->sync_calls = xcalloc(1, sizeof(*c->sync_calls));
+	c->sync = sync_new(c->agent, &ops, seed);
+	c->coord = coord_send_new(c->agent, &coord, ev_now(c->ev), ~seed);
+}
+
+void
+catalogd_sync_stop(struct catalogd *c)
+{
+	struct sync_calls	*calls = c->sync_calls;
+
+	if (calls == NULL)
+		return;
+	if (calls->sync != NULL)
+		route_cancel(calls->sync, c->route);
+	if (calls->coord != NULL)
+		route_cancel(calls->coord, c->route);
+	if (calls->ask != NULL)
+		call_cancel(calls->ask);
+	free(calls);
+}

@@ -32,7 +32,7 @@ add_servers(struct catalogd *c, enum member_status status,
 {
 	struct peer	*p;
 
-	RB_FOREACH(p, server_peers, &c->server_peers)
+	RB_FOREACH(p, server_peers, &c->lan.server_peers)
 		if (p->was_server && p->status == status &&
 		    strcmp(p->name, c->conf.node_name) != 0)
 			add_server(list, p);
@@ -43,10 +43,10 @@ known_servers_review(struct catalogd *c)
 {
 	struct secure_state	list = { 0 };
 
-	if (!c->servers_changed || c->members_telling ||
+	if (!c->lan.servers_changed || c->lan.listing ||
 	    str_empty(c->conf.secure))
 		return;
-	c->servers_changed = false;
+	c->lan.servers_changed = false;
 	add_servers(c, MEMBER_ALIVE, &list);
 	/* A node that is cut off keeps the list that it has. */
 	if (list.join.n > 0) {

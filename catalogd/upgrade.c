@@ -9,7 +9,7 @@
 #include "catalogd/agent/container_wait.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/namesake.h"
-#include "catalogd/context.h"
+#include "catalogd/handlers.h"
 #include "catalogd/upgrade.h"
 #include "common/base/log.h"
 #include "common/net/capacity.h"

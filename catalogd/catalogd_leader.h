@@ -1,0 +1,24 @@
+/*
+ * Finds out whether the servers have a leader, and switches degraded mode.
+ */
+#ifndef CATALOGD_CATALOGD_LEADER_H
+#define CATALOGD_CATALOGD_LEADER_H
+
+#include "catalogd/context.h"
+
+void leader_start(struct catalogd *);
+void leader_stop(struct catalogd *);
+/* Something says that there may be none, or one again: looks soon. */
+void leader_doubt(struct catalogd *);
+/* None is known for longer than an election takes. */
+bool leader_is_away(const struct catalogd *);
+/* Does a client know no leader because no server responded to its last call? */
+bool leader_call_failed(const struct catalogd *);
+/* Says so to each dnsd. */
+void leader_tell_dns(struct catalogd *);
+/* Says so, in Consul's section. */
+void leader_stats(const struct catalogd *, struct strmap *);
+/* Tells what is known without one, if answers follow gossip. */
+void leader_alone(struct agent_alone *, void *catalogd);
+
+#endif

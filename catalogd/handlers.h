@@ -1,0 +1,74 @@
+/*
+ * The handlers of catalogd's messages and callbacks that keep no state.
+ */
+#ifndef CATALOGD_HANDLERS_H
+#define CATALOGD_HANDLERS_H
+
+#include "catalogd/context.h"
+
+/* catalogd_imsg.c: the links to the other daemons. */
+void catalogd_link(struct child *, enum proc, struct ipc *, void *);
+void catalogd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
+    void *);
+void catalogd_links_start(struct catalogd *);
+
+/* catalogd_defs.c: the configuration, and its services and checks. */
+void catalogd_conf_item(struct child *, enum conf_kind, struct rbuf *, void *);
+/*
+ * These give the agent the definitions, and then clear them.  The first also
+ * loads what is stored in the given files, but writes only to catalogd's own.
+ */
+void catalogd_defs_load(struct catalogd *, struct agent_files *);
+void catalogd_defs_reload(struct catalogd *);
+void catalogd_defs_clear(struct catalogd *);
+
+/* catalogd_agent.c: the side effects of the local agent. */
+void catalogd_log(bool warning, const char *owner, const char *text, void *arg);
+extern const struct agent_ops catalogd_agent_ops;
+
+/* catalogd_members.c: members and events. */
+void catalogd_on_members_begin(struct catalogd *);
+void catalogd_on_member(struct catalogd *, const struct imsg *);
+void catalogd_on_members_end(struct catalogd *, const struct imsg *);
+void catalogd_on_event(struct catalogd *, const struct imsg *);
+/* Retries the calls that failed while no server was reachable. */
+void catalogd_server_up(struct catalogd *);
+/* Uses change streams if the configuration and all servers allow it. */
+void catalogd_review_streams(struct catalogd *);
+void catalogd_force_leave(const char *node, void *);
+bool catalogd_fire(const char *, const void *, size_t, void *);
+/* Returns a node's status in gossip, for the views of degraded mode. */
+enum member_status catalogd_member(const char *node, bool member,
+    const char **address, void *);
+
+/* catalogd_history.c: the history log, and this node's reports. */
+void catalogd_open_log(void *);
+void catalogd_on_history_log(struct catalogd *, const struct imsg *);
+/* Records an action of this node in the cluster's history. */
+void catalogd_report(const struct history_report *, void *);
+void catalogd_on_reloaded(struct catalogd *, const struct imsg *);
+
+/* catalogd_dial.c: connections that rpcd hands over. */
+void catalogd_dial(uint32_t id, const char *address, void *);
+void catalogd_dial_snapshot(uint32_t id, const char *address, void *);
+channel_dial_fn catalogd_dial_stream;
+void catalogd_on_dialed(struct catalogd *, const struct imsg *);
+void catalogd_on_peer(struct catalogd *, const struct imsg *);
+
+/* catalogd_checks.c: messages to and from checkd. */
+void catalogd_send_check(const struct msg_check *, void *);
+void catalogd_remove_check(const char *id, void *);
+void catalogd_send_checks(struct catalogd *);
+void catalogd_on_result(struct catalogd *, const struct imsg *);
+bool catalogd_ask_runs(const char *id, void *);
+void catalogd_on_check_runs(struct catalogd *, const struct imsg *);
+bool catalogd_fetch(uint32_t id, const char *url, const char *ca, void *);
+void catalogd_on_fetched(struct catalogd *, const struct imsg *);
+
+/* catalogd_conditions.c: the problems that catalogd finds by looking. */
+void catalogd_check_conditions(struct catalogd *);
+
+/* catalogd_externals.c: starts or ends the external checks, as configured. */
+void catalogd_configure_externals(struct catalogd *);
+
+#endif
