@@ -264,6 +264,7 @@ on_link_answer(enum call_status status, const char *error,
 {
 	struct link_call	*c = arg;
 	struct server		*server = c->all->env.server;
+	struct route		*route = c->all->env.route;
 	struct ipc		*ipc = c->ipc;
 	struct shared		*shared = NULL;
 	uint32_t		 id = c->id;
@@ -281,6 +282,9 @@ on_link_answer(enum call_status status, const char *error,
 		shared = server_shared(server, body);
 	if (shared != NULL)
 		call_answer_shared(ipc, id, shared, known);
+	else if (status == CALL_OK)
+		call_answer_relayed(ipc, id, route_shared(route, body), body,
+		    len);
 	else
 		call_answer_status(ipc, id, status, error, body, len);
 }

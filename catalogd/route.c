@@ -373,6 +373,12 @@ route_answer(struct route *r, const struct imsg *m)
 	(void)calls_answer(r->rpcd, m);	/* late ones: cancelled before */
 }
 
+struct shared *
+route_shared(const struct route *r, const uint8_t *body)
+{
+	return calls_shared(r->rpcd, body);
+}
+
 /* ---- rate limits ---- */
 
 /* Counts a call from a link.  Returns the error if a rate limit refuses it. */

@@ -68,5 +68,7 @@ const char *route_rate_refusal(struct route *, enum proc peer,
     size_t len);
 /* An ANSWER of rpcd's. */
 void route_answer(struct route *, const struct imsg *);
+/* Like calls_shared(), for a result that rpcd is delivering. */
+struct shared *route_shared(const struct route *, const uint8_t *body);
 
 #endif

@@ -14,6 +14,7 @@
 #include "apid/http/response.h"
 #include "common/base/limit.h"
 #include "common/base/log.h"
+#include "common/base/refbuf.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
 #include "common/privsep/loop_report.h"
@@ -88,16 +89,18 @@ response_unref(struct apid *a, struct response *s)
 		MHD_destroy_response(s->resp);
 	else {
 		LIST_REMOVE(s, entry);
-		free(s->text);
+		shared_drop(s->holder);
 		free(s);
 	}
 	a->hooks->drained(a);
 }
 
 struct response *
-response_source(struct apid *a, const uint8_t *p, size_t len)
+response_source(struct apid *a, struct shared *holder, const uint8_t *p,
+    size_t len)
 {
 	struct response	*s;
+	struct wbuf	 copy;
 
 	/* The watchers of one list wake together, each with its own call. */
 	LIST_FOREACH(s, &a->responses->sources, entry)
@@ -108,7 +111,15 @@ response_source(struct apid *a, const uint8_t *p, size_t len)
 	s = xcalloc(1, sizeof(*s));
 	LIST_INSERT_HEAD(&a->responses->sources, s, entry);
 	s->apid = a;
-	s->text = (uint8_t *)xmemdup_str(p, len);
+	if (holder != NULL)
+		s->holder = shared_hold(holder);
+	else {
+		wb_init(&copy, 0);
+		wb_bytes(&copy, p, len);
+		s->holder = shared_new(&copy);
+		p = s->holder->p;
+	}
+	s->text = (uint8_t *)(uintptr_t)p;
 	s->len = s->cap = len;
 	s->refs = 1;
 	a->responses->texts += len;

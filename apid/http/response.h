@@ -15,6 +15,7 @@
 #include "apid/http/request.h"
 
 struct loop_report;
+struct shared;
 
 /* After freeing a body of this many bytes, apid returns memory to the OS. */
 #define RESPONSE_LARGE (1u << 20)
@@ -25,6 +26,7 @@ struct response {
 	struct MHD_Response	*resp;		/* NULL in a source */
 	uint8_t			*text;		/* the body */
 	size_t			 len, cap;
+	struct shared		*holder;	/* of a source's text */
 	unsigned		 refs;		/* increment it to share */
 	unsigned		 leaving;	/* of those, for make_room() */
 	LIST_ENTRY(response)	 entry;		/* among the sources */
@@ -56,11 +58,13 @@ void response_report(const struct apid *, struct loop_report *);
  */
 struct response *response_share(struct request *);
 /*
- * Returns a reference to a copy of the data from which a streamed response is
- * produced.  Requests with equal data share the copy.  It counts as unread, and
- * belongs in the request's `source`.
+ * Returns a reference to the data from which a streamed response is produced.
+ * It is copied unless holder, the buffer that it lies in, is given.  Requests
+ * with equal data share it.  It counts as unread, and belongs in the request's
+ * `source`.
  */
-struct response *response_source(struct apid *, const uint8_t *, size_t len);
+struct response *response_source(struct apid *, struct shared *holder,
+    const uint8_t *, size_t len);
 /* Drops a reference.  NULL is allowed. */
 void response_unref(struct apid *, struct response *);
 /* Drops the cached response to writes, whose headers a reload may change. */

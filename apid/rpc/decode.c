@@ -6,6 +6,7 @@
 
 #include "apid/http/reply.h"
 #include "apid/rpc/decode.h"
+#include "apid/rpc/long_list.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/schema/walk.h"
@@ -153,7 +154,11 @@ void
 reply_rows(struct request *r, struct schema *schema, const uint8_t *body,
     size_t len)
 {
-	reply_decoded(r, schema, body, len, schema->fields[0].sub);
+	if (is_long_list(r, len))
+		reply_long_list(r, json_of(r), schema, body, len, NULL,
+		    LIST_HEADERS_NONE);
+	else
+		reply_decoded(r, schema, body, len, schema->fields[0].sub);
 }
 
 void

@@ -7,15 +7,33 @@
 #include "apid/http/reply.h"
 #include "apid/http/response.h"
 #include "apid/rpc/long_list.h"
+#include "apid/rpc/query_options.h"
 #include "apid/rpc/response_cache.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 
-#define LONG_BYTES	(32u << 20)	/* of a result */
+/*
+ * The response cache cannot hold a much longer result together with its JSON.
+ * Coalesced requests have a higher limit, because they share one conversion.
+ */
+#define LONG_BYTES	(4u << 20)
+#define COALESCED_BYTES	(32u << 20)
+#define SCAN_BYTES	(512u << 10)	/* of a result, in one turn */
+#define NEXT_TURN_MS	1		/* lets I/O run first */
 #define PIECE_BYTES	65536		/* of JSON, plus the rest of a row */
 #define GZIP_BYTES	(256u << 10)	/* of zlib's state */
 
+/* The search for the fields that follow the list, which the headers need. */
+struct scan {
+	struct rbuf	 rb;
+	size_t		 rows;		/* that are still to be skipped */
+	struct wbuf	 fields;	/* the result without its rows */
+	enum list_headers headers;
+	struct ev_timer	*timer;
+};
+
 struct long_list {
+	struct scan	 scan;
 	struct rbuf	 rb;		/* in the request's source */
 	size_t		 left;		/* rows */
 	struct schema	*schema;	/* of a row; NULL for strings */
@@ -34,7 +52,9 @@ is_long_list(const struct request *r, size_t len)
 {
 	uint64_t	 max = r->apid->http.response_max;
 
-	return len > LONG_BYTES || (max > 0 && len > max / 4);
+	if (max > 0 && len > max / 4)
+		return true;
+	return len > (same_is_coalesced(r->apid) ? COALESCED_BYTES : LONG_BYTES);
 }
 
 static void
@@ -44,6 +64,8 @@ long_list_free(void *arg)
 
 	if (l->gzip)
 		deflateEnd(&l->z);
+	ev_timer_free(l->scan.timer);
+	wb_free(&l->scan.fields);
 	jw_free(l->jw);
 	free(l->row);
 	free(l);
@@ -125,16 +147,68 @@ give(struct request *r, void *out, size_t max)
 	return (ssize_t)n;
 }
 
+static void
+start_response(struct request *r, struct long_list *l)
+{
+	struct scan	*scan = &l->scan;
+
+	if (scan->headers != LIST_HEADERS_NONE)
+		meta_headers(r, scan->fields.p, scan->fields.len,
+		    scan->headers == LIST_HEADERS_EFFECTIVE);
+	l->gzip = takes_gzip(r) && gzip_begin(&l->z);
+	if (l->gzip)
+		add_header(r, "Content-Encoding", "gzip");
+	r->give = give;
+	l->counted = PIECE_BYTES + r->source->len / (l->left + 1);
+	r->give_bytes = l->counted + (l->gzip ? GZIP_BYTES : 0);
+	r->type = "application/json";
+	reply_done(r, 200);
+}
+
+static void
+on_cancel(void *timer)
+{
+	ev_timer_stop(timer);
+}
+
+static void
+scan_rows(void *arg)
+{
+	struct request		*r = arg;
+	struct long_list	*l = r->give_state;
+	struct scan		*scan = &l->scan;
+	size_t			 before = scan->rb.n;
+
+	for (; scan->rows > 0 && rb_ok(&scan->rb); scan->rows--) {
+		if (before - scan->rb.n >= SCAN_BYTES) {
+			ev_timer_set(scan->timer, NEXT_TURN_MS);
+			return;
+		}
+		mp_skip(&scan->rb);
+	}
+	request_on_cancel(r, NULL, NULL);
+	wb_bytes(&scan->fields, scan->rb.p, scan->rb.n);
+	start_response(r, l);
+}
+
 void
 reply_long_list(struct request *r, struct jw *jw, struct schema *s,
-    const uint8_t *body, size_t len, show_fn *show)
+    const uint8_t *body, size_t len, show_fn *show, enum list_headers headers)
 {
 	struct long_list	*l = xcalloc(1, sizeof(*l));
+	struct scan		*scan = &l->scan;
+	bool			 found;
 
 	r->source = same_source(r->apid, body, len);
+	r->give_state = l;
+	r->give_free = long_list_free;
 	rb_init(&l->rb, r->source->text, len);
-	if (find_field(&l->rb, s->fields[0].name))
+	found = find_field(&l->rb, s->fields[0].name);
+	wb_bytes(&scan->fields, r->source->text, len - l->rb.n);
+	if (found) {
+		mp_nil(&scan->fields);
 		l->left = mp_get_array(&l->rb);
+	}
 	l->schema = s->fields[0].sub;
 	if (l->schema != NULL)
 		l->row = xcalloc(1, l->schema->size);
@@ -142,14 +216,13 @@ reply_long_list(struct request *r, struct jw *jw, struct schema *s,
 	l->jw = jw;
 	jw_limit(jw, 0);
 	jw_arr(jw);
-	l->gzip = takes_gzip(r) && gzip_begin(&l->z);
-	if (l->gzip)
-		add_header(r, "Content-Encoding", "gzip");
-	r->give = give;
-	l->counted = PIECE_BYTES + len / (l->left + 1);
-	r->give_bytes = l->counted + (l->gzip ? GZIP_BYTES : 0);
-	r->give_state = l;
-	r->give_free = long_list_free;
-	r->type = "application/json";
-	reply_done(r, 200);
+	if ((scan->headers = headers) == LIST_HEADERS_NONE) {
+		start_response(r, l);
+		return;
+	}
+	scan->rb = l->rb;
+	scan->rows = l->left;
+	scan->timer = ev_timer_new(r->apid->ev, scan_rows, r);
+	request_on_cancel(r, on_cancel, scan->timer);
+	scan_rows(r);
 }

@@ -15,14 +15,21 @@
 #include "apid/http/request.h"
 #include "apid/rpc/decode.h"
 
+/* The headers that reply_long_list() takes from the result. */
+enum list_headers {
+	LIST_HEADERS_NONE,
+	LIST_HEADERS_META,	/* those of meta_headers() */
+	LIST_HEADERS_EFFECTIVE	/* the same with the consistency mode */
+};
+
 /* Returns true if a result of len bytes needs reply_long_list(). */
 bool is_long_list(const struct request *, size_t len);
 /*
- * Replies with the list of structs or strings that is the first field of a
- * result.  The caller adds the headers first.  This takes the writer and copies
- * the result.  show may be NULL.  An invalid row aborts the response.
+ * Replies, now or in a later turn, with the list of structs or strings that is
+ * the first field of a result.  This takes the writer and keeps the result.
+ * show may be NULL.  An invalid row aborts the response.
  */
 void reply_long_list(struct request *, struct jw *, struct schema *,
-    const uint8_t *body, size_t len, show_fn *show);
+    const uint8_t *body, size_t len, show_fn *show, enum list_headers);
 
 #endif

@@ -305,15 +305,22 @@ same_set_coalesced(struct apid *a, bool coalesced)
 	a->same->given = NULL;
 }
 
+bool
+same_is_coalesced(const struct apid *a)
+{
+	return a->same->crowd;
+}
+
 struct response *
 same_source(struct apid *a, const uint8_t *body, size_t len)
 {
 	struct same *s = a->same;
+	struct shared *holder = s->said.body == body ? s->said.holder : NULL;
 
 	if (!s->crowd)
-		return response_source(a, body, len);
+		return response_source(a, holder, body, len);
 	if (s->source == NULL)
-		s->source = response_source(a, body, len);
+		s->source = response_source(a, holder, body, len);
 	s->source->refs++;
 	return s->source;
 }

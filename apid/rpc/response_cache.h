@@ -23,6 +23,7 @@
 struct same_origin {
 	const uint8_t	*body;
 	struct shared	*message;	/* borrowed; may hold body; or NULL */
+	struct shared	*holder;	/* from calls_shared(), or NULL */
 	uint64_t	 number;	/* catalogd's version of it, or 0 */
 	uint64_t	 question;	/* the key of the call: message.h */
 };
@@ -43,6 +44,7 @@ bool same_asked(const struct request *, const struct request *);
  * false afterwards.  They then share one response, whatever its size.
  */
 void same_set_coalesced(struct apid *, bool);
+bool same_is_coalesced(const struct apid *);
 /*
  * Returns a response_source() of the result that is being delivered.  Coalesced
  * requests each get a reference to the same one.

@@ -166,6 +166,6 @@ reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
 		reply_whole(r, s, body, len, show);
 		return;
 	}
-	meta_headers(r, body, len, true);
-	reply_long_list(r, json_of(r), s, body, len, show);
+	reply_long_list(r, json_of(r), s, body, len, show,
+	    LIST_HEADERS_EFFECTIVE);
 }

@@ -169,7 +169,7 @@ on_catalogd_result(struct retry_call *c, const uint8_t *body, size_t len)
 	}
 	same_set_origin(a, &(struct same_origin){ .body = body,
 	    .message = c->base.result, .number = calls_number(calls),
-	    .question = c->msg->key });
+	    .holder = calls_shared(calls, body), .question = c->msg->key });
 	c->fn(CALL_OK, NULL, body, len, c->arg);
 	same_set_origin(a, NULL);
 	call_free(c);

@@ -2,13 +2,36 @@
  * /v1/internal/ui, for web pages: nodes with their services and checks, and
  * services summed up by name.
  */
+#include <bsd/stdlib.h>
+#include <inttypes.h>
+
 #include "apid/http/reply.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/rpc/long_list.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
+#include "common/base/util.h"
 #include "common/response/summary.h"
+#include "common/response/summary_page.h"
+
+/* Reads ?limit and the parameters that go with it.  False: it has replied. */
+static bool
+read_page(struct request *r, struct summary_page *page)
+{
+	const char	*error;
+
+	page->limit = (uint64_t)strtonum(params_get(&r->params, "limit"), 0,
+	    INT32_MAX, &error);
+	str_set(&page->search, params_get(&r->params, "search"));
+	str_set(&page->health, params_get(&r->params, "health"));
+	str_set(&page->sort, params_get(&r->params, "sort"));
+	error = error != NULL ? "limit must be a number of rows" :
+	    summary_page_error(page);
+	if (error != NULL)
+		reply_text(r, 400, "Bad request: %s", error);
+	return error == NULL;
+}
 
 /* Like ask_dc(), but a server that can sum up the dump does so. */
 static void
@@ -16,7 +39,28 @@ ask_summary(struct request *r, const char *method, answered_fn *fn)
 {
 	struct dc_request	q = { .summary = true };
 
-	ask_dc_with(r, method, &q, fn);
+	if (params_get(&r->params, "limit") != NULL)
+		q.page = xcalloc(1, sizeof(*q.page));
+	if (q.page == NULL || read_page(r, q.page))
+		ask_dc_with(r, method, &q, fn);
+	else
+		schema_clear(&dc_request_schema, &q);
+}
+
+/* Only a server that has selected a page sends totals. */
+static void
+totals_header(struct request *r, const uint8_t *body, size_t len)
+{
+	struct summary_totals	t;
+	struct rbuf		rb;
+
+	rb_init(&rb, body, len);
+	if (params_get(&r->params, "limit") != NULL &&
+	    find_field(&rb, "DiscoTotals") &&
+	    schema_decode(&summary_totals_schema, &rb, &t) == 0)
+		add_header(r, "X-Disco-Totals", "rows=%" PRIu64 ", matches=%"
+		    PRIu64 ", instances=%" PRIu64 ", checks=%" PRIu64, t.rows,
+		    t.matches, t.instances, t.checks);
 }
 
 /* Replies and returns true if the server has computed the summaries. */
@@ -29,8 +73,14 @@ replied_summaries(struct request *r, struct schema *s, const uint8_t *body,
 	rb_init(&rb, body, len);
 	if (!find_field(&rb, s->fields[0].name))
 		return false;
-	meta_headers(r, body, len, false);
-	reply_rows(r, s, body, len);
+	totals_header(r, body, len);
+	if (is_long_list(r, len))
+		reply_long_list(r, json_of(r), s, body, len, NULL,
+		    LIST_HEADERS_META);
+	else {
+		meta_headers(r, body, len, false);
+		reply_rows(r, s, body, len);
+	}
 	return true;
 }
 
@@ -73,11 +123,10 @@ nodes_list(struct request *r, const uint8_t *body, size_t len)
 	size_t				 i;
 
 	if (is_long_list(r, len)) {
-		meta_headers(r, body, len, false);
 		jw = json_of(r);
 		jw_keep_nil(jw);
 		reply_long_list(r, jw, &indexed_node_dump_schema, body, len,
-		    show_node);
+		    show_node, LIST_HEADERS_META);
 		return;
 	}
 	if (decoded(r, &indexed_node_dump_schema, body, len, &a) == -1)

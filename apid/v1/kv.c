@@ -223,8 +223,7 @@ replied_long(struct request *r, struct schema *s, const uint8_t *body,
 {
 	if (!is_long_list(r, len))
 		return false;
-	meta_headers(r, body, len, false);
-	reply_long_list(r, json_of(r), s, body, len, NULL);
+	reply_long_list(r, json_of(r), s, body, len, NULL, LIST_HEADERS_META);
 	return true;
 }
 

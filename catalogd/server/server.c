@@ -29,6 +29,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/result.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
@@ -287,6 +288,7 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	srv->store = store_new();
 	srv->life->tidy = ev_timer_new(ev, on_tidy, srv);
 	share_init(srv);
+	results_init(srv);
 	room_init(srv);
 	membership_init(srv);
 	snapshot_init(srv);
@@ -376,7 +378,7 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 	/* These change what callers may read, and no log entry announces it. */
 	if (conf->acl.enabled != srv->conf.acl.enabled ||
 	    conf->acl.default_allow != srv->conf.acl.default_allow) {
-		share_clear(srv);
+		results_discard(srv);
 		watch_wake_all(srv, call_stop_waiting);
 	}
 	schema_clear(&conf_catalog_schema, &srv->conf);
@@ -464,6 +466,7 @@ server_free(struct server *srv)
 	snapshot_free(srv);
 	coordinate_free(srv);
 	told_free(srv);
+	results_free(srv);
 	share_free(srv);
 	room_free(srv);
 	server_clock_free(srv);

@@ -256,6 +256,13 @@ size_t store_count_services(const struct store *);	/* instances */
 size_t store_count_checks(const struct store *);
 /* Returns how many rows all walks have visited, as a measure of their work. */
 uint64_t store_count_visits(const struct store *);
+/*
+ * Makes all walks end early once they have visited n more rows.  The second
+ * function removes the limit, and returns false if a walk was cut short.  The
+ * store must not change in between.
+ */
+void store_limit_visits(struct store *, size_t n);
+bool store_unlimit_visits(struct store *);
 /* These count the rows of one node or session, or return 0 if it is unknown. */
 size_t store_node_sessions(const struct store *, const char *node);
 size_t store_session_queries(const struct store *, const char *session);

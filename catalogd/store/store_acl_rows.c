@@ -571,7 +571,7 @@ acl_each_stored(const struct store *s, enum acl_kind kind,
 	struct acl_row	*row;						\
 									\
 	RB_FOREACH(row, acl_tree, &tables(s)->rows[kind])		\
-		if (store_visit(s) &&					\
+		if (!store_visit(s) ||					\
 		    !fn((const struct type *)acl_view(s, row), arg))	\
 			return;
 
@@ -648,7 +648,7 @@ store_each_acl_manager(const struct store *s, store_acl_token_fn *fn, void *arg)
 	struct acl_token_row	*t;
 
 	RB_FOREACH(t, acl_manager_tree, &tables(s)->managers)
-		if (store_visit(s) && !fn(acl_view(s, &t->row), arg))
+		if (!store_visit(s) || !fn(acl_view(s, &t->row), arg))
 			return;
 }
 

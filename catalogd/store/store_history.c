@@ -553,7 +553,7 @@ store_each_history_after(const struct store *s, uint64_t index,
 
 	a = first_after(&s->history.class[PAST_CHECKS], index);
 	b = first_after(&s->history.class[PAST_REST], index);
-	while (a != NULL || b != NULL) {
+	while ((a != NULL || b != NULL) && store_visit(s)) {
 		if (b == NULL || (a != NULL && a->order < b->order)) {
 			next = a;
 			a = TAILQ_NEXT(a, entry);

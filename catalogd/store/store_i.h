@@ -293,6 +293,7 @@ struct store {
 	struct store_index	 index;
 	uint64_t		 applied;
 	uint64_t		 visits;	/* store_count_visits() */
+	uint64_t		 visits_max;	/* 0: there is no limit */
 	size_t			 nnodes, nservices, nchecks;
 	struct store_unused	 unused;
 	uint64_t		 restored;	/* the highest index that came */
@@ -313,12 +314,12 @@ RB_PROTOTYPE(node_session_tree, session_row, node_entry, node_session_cmp)
 RB_PROTOTYPE(query_tree, query_row, entry, query_cmp)
 RB_PROTOTYPE(query_name_tree, query_row, name_entry, query_name_cmp)
 
-/* Counts a row that a walk visits.  Returns true, for use in a loop's test. */
+/* Counts a row that a walk visits.  Returns false if the walk must end. */
 static inline bool
 store_visit(const struct store *s)
 {
-	((struct store *)(uintptr_t)s)->visits++;
-	return true;
+	return ++((struct store *)(uintptr_t)s)->visits <= s->visits_max ||
+	    s->visits_max == 0;
 }
 
 /* Lookups; NULL is "". */

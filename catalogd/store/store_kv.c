@@ -570,7 +570,7 @@ store_each_key(const struct store *s, const char *prefix, store_key_fn *fn,
 	prefix = str_or(prefix, "");
 	for (l = trie_first(&s->keys, prefix); l != NULL;
 	    l = trie_next(l, prefix))
-		if (!fn(&KV_ROW(l)->e, arg))
+		if (!store_visit(s) || !fn(&KV_ROW(l)->e, arg))
 			return;
 }
 
@@ -585,7 +585,7 @@ store_each_subkey(const struct store *s, const char *prefix,
 	prefix = str_or(prefix, "");
 	separator = str_or(separator, "");
 	n = strlen(prefix);
-	for (l = trie_first(&s->keys, prefix); l != NULL;) {
+	for (l = trie_first(&s->keys, prefix); l != NULL && store_visit(s);) {
 		at = separator[0] == '\0' ? NULL :
 		    strstr(l->key + n, separator);
 		if (at == NULL) {

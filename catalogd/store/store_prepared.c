@@ -289,7 +289,7 @@ store_each_query(const struct store *s, store_query_fn *fn, void *arg)
 
 	RB_FOREACH(row, query_tree,
 	    (struct query_tree *)(uintptr_t)&s->queries)
-		if (!fn(&row->q, arg))
+		if (!store_visit(s) || !fn(&row->q, arg))
 			return;
 }
 

@@ -54,6 +54,21 @@ store_count_visits(const struct store *s)
 	return s->visits;
 }
 
+void
+store_limit_visits(struct store *s, size_t n)
+{
+	s->visits_max = s->visits + n;
+}
+
+bool
+store_unlimit_visits(struct store *s)
+{
+	bool complete = s->visits <= s->visits_max;
+
+	s->visits_max = 0;
+	return complete;
+}
+
 const struct node *
 store_node(const struct store *s, const char *node)
 {

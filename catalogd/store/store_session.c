@@ -496,6 +496,6 @@ store_each_session(const struct store *s, const char *node,
 	}
 	RB_FOREACH(row, session_tree,
 	    (struct session_tree *)(uintptr_t)&s->sessions)
-		if (!fn(&row->s, arg))
+		if (!store_visit(s) || !fn(&row->s, arg))
 			return;
 }

@@ -44,6 +44,8 @@ struct calls {
 	uint32_t		 next_id;
 	uint64_t		 number;	/* of the answer that is given now */
 	uint64_t		 before;	/* of which it says the rest */
+	const uint8_t		*body;		/* of that answer, and ... */
+	struct shared		*shared;	/* ... its buffer, or NULL */
 };
 
 static int
@@ -256,12 +258,15 @@ calls_answer(struct calls *cs, const struct imsg *m)
 	take_out(c);
 	cs->number = head.number;
 	cs->before = head.before;
+	cs->shared = m->shared;
+	cs->body = r.p;
 	if (head.status == CALL_OK)
 		c->fn(CALL_OK, NULL, r.p, r.n, c->arg);
 	else
 		c->fn((enum call_status)head.status, str_empty(head.error) ?
 		    status_text[head.status] : head.error, r.p, r.n, c->arg);
 	cs->number = cs->before = 0;
+	cs->shared = NULL;
 	call_free(c);
 	schema_clear(&msg_answer_schema, &head);
 	return 0;
@@ -277,6 +282,12 @@ uint64_t
 calls_before(const struct calls *cs)
 {
 	return cs->before;
+}
+
+struct shared *
+calls_shared(const struct calls *cs, const uint8_t *body)
+{
+	return body == cs->body ? cs->shared : NULL;
 }
 
 /* ---- the callee's side ---- */
@@ -445,7 +456,24 @@ call_answer_shared(struct ipc *l, uint32_t id, struct shared *s,
 		return;
 	}
 	if (!refuse_large(l, id, b.len + s->len))
-		ipc_send_shared(l, IMSG_ANSWER, id, b.p, b.len, s);
+		ipc_send_shared(l, IMSG_ANSWER, id, b.p, b.len, s, s->p, s->len);
+	wb_free(&b);
+}
+
+void
+call_answer_relayed(struct ipc *l, uint32_t id, struct shared *s,
+    const uint8_t *body, size_t len)
+{
+	struct wbuf	b;
+
+	if (s == NULL || l == NULL) {
+		call_answer(l, id, body, len);
+		return;
+	}
+	wb_init(&b, 0);
+	put_head(&b, CALL_OK, NULL);
+	if (!refuse_large(l, id, b.len + len))
+		ipc_send_shared(l, IMSG_ANSWER, id, b.p, b.len, s, body, len);
 	wb_free(&b);
 }
 

@@ -97,6 +97,11 @@ uint64_t calls_number(const struct calls *);
  * is only what has changed since (common/base/delta.h), or 0.
  */
 uint64_t calls_before(const struct calls *);
+/*
+ * For use in a callback.  Returns the buffer that a very large body lies in, on
+ * which the callback may take a reference instead of copying, or else NULL.
+ */
+struct shared *calls_shared(const struct calls *, const uint8_t *body);
 /* Hand it ANSWER messages; 0, or -1 if nobody waits for it (late: fine). */
 int calls_answer(struct calls *, const struct imsg *);
 
@@ -127,6 +132,9 @@ void call_answer(struct ipc *, uint32_t id, const void *body, size_t len);
  */
 void call_answer_shared(struct ipc *, uint32_t id, struct shared *,
     uint64_t known);
+/* Like call_answer(), but without a copy if the body's buffer is not NULL. */
+void call_answer_relayed(struct ipc *, uint32_t id, struct shared *buffer,
+    const uint8_t *body, size_t len);
 void call_answer_schema(struct ipc *, uint32_t id, struct schema *,
     const void *obj);
 void call_error(struct ipc *, uint32_t id, const char *fmt, ...)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/privsep/frame.h"
+#include "common/base/refbuf.h"
 #include "common/base/util.h"
 
 /* A buffer that grew beyond this for one large message is given back. */
@@ -126,6 +127,7 @@ on_frame(struct frames *f, const struct frame_head *h, const uint8_t *p,
 	struct chunked	*c = chunked_of(f, h);
 	struct imsg	 m = { .type = (enum imsg_type)h->type, .id = h->id,
 			    .body = p, .len = h->len, .fd = -1 };
+	bool		 go_on;
 
 	if (h->flags & IPC_FD) {
 		if (f->nfds > 0)
@@ -151,7 +153,13 @@ on_frame(struct frames *f, const struct frame_head *h, const uint8_t *p,
 	m.fd = c->fd;
 	c->fd = -1;
 	c->active = false;
-	if (!fn(&m, arg))
+	if (c == &f->bulk) {
+		m.shared = shared_new(&c->body);
+		m.body = m.shared->p;
+	}
+	go_on = fn(&m, arg);
+	shared_drop(m.shared);
+	if (!go_on)
 		return 1;
 	give_back(&c->body);
 	return 0;

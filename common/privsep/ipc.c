@@ -31,6 +31,7 @@
 #define OUT_IOV		16
 #define LONG_ANSWER	2048	/* bytes of body */
 #define BATCH		(256u << 10)	/* a link with more is congested */
+#define SENT_PER_TURN	(1u << 20)	/* however fast the peer reads */
 #define READS_PER_TURN	8	/* so that one link cannot hold up the others */
 
 struct out {
@@ -226,17 +227,20 @@ sent(struct ipc *l, size_t n)
 }
 
 /*
- * Sends until the queue is empty or the socket full.  When the peer is gone
- * its end is closed: what it said last is still to be read, and the end of
- * that is what tells the handler.
+ * Sends until the queue is empty, the socket full or the turn over.  When the
+ * peer is gone its end is closed: what it said last is still to be read, and
+ * the end of that is what tells the handler.
  */
 static void
 flush(struct ipc *l)
 {
+	size_t	before = l->queued;
 	ssize_t	n;
 
 	l->blocked = false;
 	for (next_batch(l); !STAILQ_EMPTY(&l->out); next_batch(l)) {
+		if ((l->blocked = before - l->queued >= SENT_PER_TURN))
+			break;
 		if ((n = send_some(l)) >= 0) {
 			sent(l, (size_t)n);
 			continue;
@@ -316,12 +320,12 @@ queue_frame(struct ipc *l, struct outs *q, const struct frame_head *h, size_t n,
 
 static void
 queue_lent(struct ipc *l, struct outs *q, const struct frame_head *h,
-    struct shared *s, size_t at, size_t n)
+    struct shared *s, const uint8_t *p, size_t n)
 {
 	struct out	*o = out_new(q, 0, -1);
 
 	o->lent = shared_hold(s);
-	o->p = s->p + at;
+	o->p = p;
 	o->len = o->cap = n;
 	o->ends = is_boundary(h);
 	l->queued += n;
@@ -389,7 +393,7 @@ send_parts(struct ipc *l, struct frame_head h, struct parts b, int fd)
 		    b.lent != NULL ? b.head_len : h.len, fd);
 		copy_short(room, b.head, b.head_len);
 		if (n > 0 && b.lent != NULL)
-			queue_lent(l, q, &h, b.lent, at, n);
+			queue_lent(l, q, &h, b.lent, b.p + at, n);
 		else if (n > 0)
 			memcpy(room + b.head_len, b.p + at, n);
 		at += n;
@@ -418,10 +422,11 @@ ipc_send_parts(struct ipc *l, enum imsg_type type, uint32_t id,
 
 void
 ipc_send_shared(struct ipc *l, enum imsg_type type, uint32_t id,
-    const void *head, size_t head_len, struct shared *s)
+    const void *head, size_t head_len, struct shared *s, const uint8_t *body,
+    size_t len)
 {
 	send_parts(l, (struct frame_head){ .type = type, .id = id },
-	    (struct parts){ head, head_len, s->p, s->len, s }, -1);
+	    (struct parts){ head, head_len, body, len, s }, -1);
 }
 
 void

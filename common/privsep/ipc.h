@@ -46,6 +46,8 @@ struct imsg {
 	int		 fd;		/* -1, or the handler's to close; also
 					   -1 if this process has too many */
 	struct ipc	*link;		/* it came over */
+	struct shared	*shared;	/* holds the body of a bulk message, so
+					   that it need not be copied; or NULL */
 };
 
 /* m == NULL: the other end is gone; the handler frees the link. */
@@ -72,11 +74,12 @@ void ipc_send_parts(struct ipc *, enum imsg_type, uint32_t id, const void *head,
 /* Has a message of that type room for so many bytes? */
 bool ipc_fits(const struct ipc *, enum imsg_type, size_t len);
 /*
- * Like ipc_send_parts(), but the body is not copied.  It is held until it has
- * been sent.
+ * Like ipc_send_parts(), but the body is not copied.  It lies in the shared
+ * buffer, which is held until it has been sent.
  */
 void ipc_send_shared(struct ipc *, enum imsg_type, uint32_t id,
-    const void *head, size_t head_len, struct shared *);
+    const void *head, size_t head_len, struct shared *, const uint8_t *body,
+    size_t len);
 /* The same with a body made by schema. */
 void ipc_send_schema(struct ipc *, enum imsg_type, uint32_t id,
     struct schema *, const void *obj);

@@ -337,6 +337,14 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 
 /* ---- requests ---- */
 
+/* Selects a part of the totals that DiscoSummary asks for. */
+#define SUMMARY_PAGE(F, T)						\
+	F(T, UINT, , limit, "Limit", 0, NULL)				\
+	F(T, STR, , search, "Search", 0, NULL)				\
+	F(T, STR, , health, "Health", 0, NULL)				\
+	F(T, STR, , sort, "Sort", 0, NULL)
+SCHEMA_DECLARE(summary_page, SUMMARY_PAGE)
+
 /* From Consul 1.9, Intention.List has Legacy, whose presence alone matters. */
 #define DC_REQUEST(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
@@ -344,6 +352,7 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
 	F(T, STR, , node_address, "DiscoNodeAddress", S_OPT, NULL)	\
 	F(T, BOOL, , summary, "DiscoSummary", S_OPT, NULL)		\
+	F(T, PTR, summary_page, page, "DiscoPage", S_OPT, NULL)		\
 	F(T, ANY, , legacy, "Legacy", S_OPT, NULL)			\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
@@ -432,6 +441,7 @@ SCHEMA_DECLARE(event_fire_request, EVENT_FIRE_REQUEST)
 	F(T, STR, , service_kind, "ServiceKind", 0, NULL)		\
 	F(T, BOOL, , use_service_kind, "UseServiceKind", 0, NULL)	\
 	F(T, BOOL, , summary, "DiscoSummary", S_OPT, NULL)		\
+	F(T, PTR, summary_page, page, "DiscoPage", S_OPT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(service_dump_request, SERVICE_DUMP_REQUEST)
 
@@ -502,6 +512,13 @@ SCHEMA_DECLARE(indexed_node_dump, INDEXED_NODE_DUMP)
 	F(T, UINT, , passing, "ChecksPassing", 0, NULL)			\
 	F(T, UINT, , warning, "ChecksWarning", 0, NULL)			\
 	F(T, UINT, , critical, "ChecksCritical", 0, NULL)
+/* With DiscoPage: Matches counts the rows before the limit, the rest all. */
+#define SUMMARY_TOTALS(F, T)						\
+	F(T, UINT, , rows, "Rows", 0, NULL)				\
+	F(T, UINT, , matches, "Matches", 0, NULL)			\
+	F(T, UINT, , instances, "Instances", 0, NULL)			\
+	F(T, UINT, , checks, "Checks", 0, NULL)
+SCHEMA_DECLARE(summary_totals, SUMMARY_TOTALS)
 #define NODE_SUMMARY(F, T)						\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, STR, , address, "Address", 0, NULL)			\
@@ -510,6 +527,7 @@ SCHEMA_DECLARE(indexed_node_dump, INDEXED_NODE_DUMP)
 SCHEMA_DECLARE(node_summary, NODE_SUMMARY)
 #define INDEXED_NODE_SUMMARIES(F, T)					\
 	F(T, LIST, node_summary, rows, "DiscoSummaries", S_EMPTY, NULL)	\
+	F(T, PTR, summary_totals, totals, "DiscoTotals", S_OPT, NULL)	\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_node_summaries, INDEXED_NODE_SUMMARIES)
 #define SERVICE_SUMMARY(F, T)						\
@@ -524,6 +542,7 @@ SCHEMA_DECLARE(indexed_node_summaries, INDEXED_NODE_SUMMARIES)
 SCHEMA_DECLARE(service_summary, SERVICE_SUMMARY)
 #define INDEXED_SERVICE_SUMMARIES(F, T)					\
 	F(T, LIST, service_summary, rows, "DiscoSummaries", S_EMPTY, NULL) \
+	F(T, PTR, summary_totals, totals, "DiscoTotals", S_OPT, NULL)	\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_service_summaries, INDEXED_SERVICE_SUMMARIES)
 

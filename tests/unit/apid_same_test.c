@@ -490,10 +490,11 @@ START_TEST(equal_long_lists_are_held_once)
 	struct response	*one, *same, *other;
 
 	begin(&a);
-	one = response_source(&a, BODY, LEN);
-	same = response_source(&a, BODY, LEN);
+	one = response_source(&a, NULL, BODY, LEN);
+	same = response_source(&a, NULL, BODY, LEN);
 	ck_assert_uint_eq(response_unread(&a), LEN);
-	other = response_source(&a, (const uint8_t *)"what catalogd sent", LEN);
+	other = response_source(&a, NULL,
+	    (const uint8_t *)"what catalogd sent", LEN);
 	ck_assert_ptr_ne(other, one);
 	response_unref(&a, other);
 	response_unref(&a, one);
@@ -521,7 +522,7 @@ START_TEST(a_long_list_is_charged_for_its_largest_row)
 	schema_encode(&indexed_nodes_schema, &list, &body);
 	asks(&r, &a, "/v1/catalog/nodes", NULL, NULL);
 	reply_long_list(&r, jw_new(false), &indexed_nodes_schema, body.p,
-	    body.len, NULL);
+	    body.len, NULL, LIST_HEADERS_NONE);
 	(void)response_queue(&r);	/* it has no connection */
 	for (size_t i = 0; i < 2; i++)	/* the first piece is "[" */
 		ck_assert_int_gt(r.give(&r, out, sizeof(out)), 0);

@@ -408,9 +408,11 @@ START_TEST(a_shared_body_goes_to_many_and_is_let_go)
 		/* The head that is sent and the rest are the same again. */
 		s->len -= 2;
 		memmove(s->p, s->p + 2, s->len);
-		ipc_send_shared(a.ipc, IMSG_ANSWER, 1, "ab", 2, s);
+		ipc_send_shared(a.ipc, IMSG_ANSWER, 1, "ab", 2, s,
+		    s->p, s->len);
 		ipc_send(a.ipc, IMSG_ANSWER, 2, "x", 1, -1);
-		ipc_send_shared(a.ipc, IMSG_ANSWER, 3, "ab", 2, s);
+		ipc_send_shared(a.ipc, IMSG_ANSWER, 3, "ab", 2, s,
+		    s->p, s->len);
 		total += 2 * (len[i] + 2) + 1;
 		b.stop_at = b.n + 3;
 		ev_run(ev);
@@ -421,7 +423,8 @@ START_TEST(a_shared_body_goes_to_many_and_is_let_go)
 		ck_assert_uint_eq(s->holders, 1);
 		/* What is not sent any more is let go as well. */
 		if (i == 0) {
-			ipc_send_shared(a.ipc, IMSG_ANSWER, 1, "ab", 2, s);
+			ipc_send_shared(a.ipc, IMSG_ANSWER, 1, "ab", 2, s,
+			    s->p, s->len);
 			ck_assert_uint_gt(s->holders, 1);
 			ipc_free(a.ipc);
 			ck_assert_uint_eq(s->holders, 1);

@@ -43,6 +43,7 @@ call_free(struct server_call *c)
 	if (c->failover != NULL)
 		c->failover_free(c->failover);
 	free(c->last_error);
+	shared_drop(c->result);
 	call_forget_request(c);
 	free(c->body);
 	free(c);
@@ -71,6 +72,17 @@ call_end(struct server_call *c, struct reply *r)
 	} else if (fn != NULL)
 		fn(CALL_OK, NULL, r->body.p, r->body.len, arg);
 	reply_clear(r);
+}
+
+void
+call_end_with(struct server_call *c, const uint8_t *body, size_t len)
+{
+	call_fn *fn = c->fn;
+	void *arg = c->arg;
+
+	call_free(c);
+	if (fn != NULL)
+		fn(CALL_OK, NULL, body, len, arg);
 }
 
 void
@@ -104,7 +116,9 @@ on_call_timer(void *arg)
 		call_drop_timer(c);
 	else
 		c->expired = true;
-	call_move(c, CALL_QUEUED);
+	/* The wait time of a blocking query can end while its result is built. */
+	if (c->state != CALL_BUILDING && c->result == NULL)
+		call_move(c, CALL_QUEUED);
 }
 
 void
@@ -158,6 +172,13 @@ call_hold(struct server_call *c)
 	if (c->timer == NULL)
 		call_set_timer(c, hold - waited);
 	call_move(c, CALL_HELD);
+}
+
+void
+call_postpone(struct server_call *c, const char *error)
+{
+	str_set(&c->last_error, error);
+	call_hold(c);
 }
 
 void

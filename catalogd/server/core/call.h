@@ -22,8 +22,9 @@
 struct reply;
 struct reservation;
 struct server;
+struct shared;
 
-/* After the queue of each class comes one for reads with slow filters. */
+/* After the queue of each class comes one for reads that need a worker. */
 #define QUEUE_SLOW	METHOD_CLASSES
 #define CALL_QUEUES	(QUEUE_SLOW + 1)
 
@@ -35,6 +36,7 @@ enum call_state {
 	CALL_CONFIRMING,	/* waits for a quorum to confirm leadership */
 	CALL_JUDGING,		/* waits for its token to be resolved */
 	CALL_BLOCKED,		/* a blocking query that waits for a change */
+	CALL_BUILDING,		/* waits for the worker; see result.h */
 	CALL_CROWDED,		/* waits for memory; see backpressure.h */
 	CALL_CONFLICTING,	/* waits for an earlier write; see claims.h */
 	CALL_PROPOSED		/* waits for its log entry to be applied */
@@ -80,11 +82,16 @@ struct server_call {
 	uint64_t		 block_ms;	/* its length, once it blocks */
 	bool			 retry;		/* the timer is a retry delay */
 	bool			 expired;	/* it must not wait again */
-	bool			 slow;		/* it uses QUEUE_SLOW */
 	bool			 confirmed;	/* leadership was confirmed */
 	bool			 handed_over;	/* the leader stepped down */
 	uint64_t		 confirm;	/* from replica_confirm() */
 	char			*last_error;	/* sent if the hold time ends */
+
+	/* Large results; see result.c. */
+	bool			 slow;		/* it uses QUEUE_SLOW */
+	bool			 crowded;	/* it has lacked memory */
+	uint64_t		 request_hash;	/* 0 unless it can join a worker */
+	struct shared		*result;	/* a reference to send, or NULL */
 
 	/* Forwarding. */
 	void			*forward;	/* the handle from env.call() */
@@ -100,6 +107,8 @@ TAILQ_HEAD(server_calls, server_call);
 
 /* ---- call_queue.c ---- */
 
+/* Schedules the next turn of the dispatcher. */
+void calls_turn_soon(struct server *);
 /* Queues a new call, which is on no list yet. */
 void call_enqueue(struct server_call *);
 /* Changes the state.  A queued call runs later, never from within this. */
@@ -122,6 +131,8 @@ void calls_requeue_first(struct server *, enum call_state);
 
 /* Frees the call, passes the reply to its callback and clears the reply. */
 void call_end(struct server_call *, struct reply *);
+/* Like call_end(), with another server's result, which is not copied. */
+void call_end_with(struct server_call *, const uint8_t *body, size_t len);
 /* Like call_end(), with an error.  The text is copied. */
 void call_fail(struct server_call *, const char *text);
 /* Frees the call without running its callback. */
@@ -138,6 +149,8 @@ bool call_turned_away(const struct server_call *);
  * this fails and frees the call instead.
  */
 void call_hold(struct server_call *);
+/* Like call_hold(), but the call fails with this error, which is copied. */
+void call_postpone(struct server_call *, const char *error);
 /*
  * Holds a write in CALL_PROPOSED whose entry never entered the log, so that it
  * runs again for the next leader.  This may free the call.

@@ -10,8 +10,8 @@
 #include "common/base/util.h"
 
 /* Who is the first to want a turn of the loop sets the timer for all. */
-static void
-turn_soon(struct server *srv)
+void
+calls_turn_soon(struct server *srv)
 {
 	if (!srv->turn_set)
 		ev_timer_set(srv->turn, 0);
@@ -55,7 +55,7 @@ call_enqueue(struct server_call *c)
 		    str_or(c->head.token, ""), &c->queued);
 	else
 		append_read(c);
-	turn_soon(c->srv);
+	calls_turn_soon(c->srv);
 }
 
 void
@@ -117,6 +117,6 @@ calls_requeue_first(struct server *srv, enum call_state state)
 		c->state = CALL_QUEUED;
 		TAILQ_INSERT_HEAD(&srv->list[CALL_QUEUED], c, entry);
 		fair_queue_prepend(queue_of(c), c->client, &c->queued);
-		turn_soon(srv);
+		calls_turn_soon(srv);
 	}
 }

@@ -5,6 +5,7 @@
  *	       -> forwarded, remote -> answered	-> blocked -> woken: run again
  *	       -> confirming -> run		-> proposed -> applied: answered
  *						-> crowded: run again
+ *						-> building: answered
  *	       -> judging: its token's rights are asked for -> run
  *
  * A read that must be the leader's goes to it from any other server; one that
@@ -14,10 +15,9 @@
  * between.  Each class of calls has its own time in a turn, and within a class
  * the clients take turns.
  *
- * A call cannot be interrupted, so a filter has a deadline.  A read that misses
- * the first, short one starts again in a queue of its own, with a longer one.
- * That queue rests for as long as it has run, so that other calls, which need
- * several turns, do not wait for a slow filter in each of them.
+ * Reads that are too large for the loop have a queue of their own, which waits
+ * for the worker process that builds them (result.c).  It also rests for as long
+ * as it has run, because starting that process takes time on the loop.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -27,7 +27,6 @@
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/authz.h"
-#include "catalogd/server/core/backpressure.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
@@ -36,7 +35,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/raw_rules.h"
-#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/result.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
@@ -51,9 +50,6 @@
 #define ENTRY_USUAL 1024	/* bytes of what is written, at most */
 #define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
 #define LONG_TURN_NS (50 * NS_PER_MS)	/* the other classes have the next */
-#define QUICK_FILTER_NS (20 * NS_PER_MS)
-#define SLOW_FILTER_PERCENT 60	/* of the election timeout */
-#define ALONE_FILTER_NS (1000 * NS_PER_MS)	/* no election is at stake */
 #define LOST_INDEX_MS 1000	/* see block_ms() */
 #define CLIENT_API UINT64_MAX	/* all callers of this node's HTTP API */
 
@@ -271,104 +267,6 @@ server_history_id(const struct server *srv)
 	return (log / 4 ^ store_restore_mark(srv->store)) | UINT64_C(1) << 62;
 }
 
-/* As for a leader, it waits no longer than the hold time. */
-static void
-call_postpone(struct server_call *c, const struct reply *r)
-{
-	str_set(&c->last_error, r->later);
-	call_hold(c);
-}
-
-static uint64_t
-filter_time_ns(const struct server_call *c)
-{
-	const struct replica *replica = c->srv->replica;
-
-	if (!c->slow)
-		return QUICK_FILTER_NS;
-	if (replica_alone(replica))
-		return ALONE_FILTER_NS;
-	return (uint64_t)replica_election_ms(replica) * NS_PER_MS *
-	    SLOW_FILTER_PERCENT / 100;
-}
-
-/*
- * Compiles the call's filter, if it has one.  Returns false, with an error in
- * the reply, if it is invalid.
- */
-static bool
-compile_filter(const struct server_call *c, struct reply *r)
-{
-	char *why;
-
-	if (c->how->rows == NULL || str_empty(c->head.filter))
-		return true;
-	r->filter = filter_new(c->how->rows, c->head.filter, &why);
-	if (r->filter != NULL) {
-		filter_set_deadline(r->filter, ev_hrtime,
-		    ev_hrtime() + filter_time_ns(c));
-		return true;
-	}
-	reply_error(r, FILTER_BLAME "%s", why);
-	free(why);
-	return false;
-}
-
-/* A compiled filter can be far larger than its text, so no call keeps one. */
-static void
-drop_filter(struct reply *r)
-{
-	filter_free(r->filter);
-	r->filter = NULL;
-}
-
-/*
- * Only answers of blocking reads are kept for others: those of the rest may
- * differ each time, as a prepared query's instances are shuffled.
- */
-static void
-run_answer(struct server_call *c, const struct query_meta *meta,
-    const struct depends *d, struct reply *r)
-{
-	const struct server_method *m = c->how;
-	struct server *srv = c->srv;
-
-	if (m->depends != NULL)
-		r->shared = share_take(c, meta, d);
-	if (r->shared == NULL && compile_filter(c, r)) {
-		r->body.max = room_left(srv);
-		r->before = m->depends != NULL ? share_before(c) : NULL;
-		m->read(srv, c->req, meta, r);
-		/* reply_instances() does this itself. */
-		if (meta->filtered && r->listed.item == NULL)
-			reply_mark_filtered(r);
-		drop_filter(r);
-		if (r->filter_ran_out && !c->slow) {
-			reply_clear(r);
-			c->slow = true;
-			call_move(c, CALL_QUEUED);
-			return;
-		}
-		if (r->body.err && r->error == NULL &&
-		    room_wait(c, r->body.max)) {
-			reply_clear(r);
-			return;
-		}
-		if (r->error == NULL && !r->body.err && !r->failover &&
-		    r->later == NULL) {
-			r->shared = shared_new(&r->body);
-			if (m->depends != NULL)
-				share_keep(c, meta, d, r);
-		}
-	}
-	if (r->later != NULL)
-		call_postpone(c, r);
-	else if (r->failover)
-		m->failover(c, r);
-	else
-		call_end(c, r);
-}
-
 static bool
 names_other_history(const struct server_call *c)
 {
@@ -455,7 +353,7 @@ call_block(struct server_call *c, struct depends *d)
 	/* The change that woke it may have changed what it waits for. */
 	watch_drop(c);
 	watch_add(c, d);
-	c->confirmed = false;
+	c->confirmed = c->slow = false;
 	call_move(c, CALL_BLOCKED);
 	return true;
 }
@@ -480,9 +378,8 @@ run_read(struct server_call *c, struct reply *r)
 	if (call_block(c, &d)) {
 		call_shrink(c);
 		/* An invalid filter is refused without waiting. */
-		if (first && !compile_filter(c, r))
+		if (first && !result_filter_valid(c, r))
 			call_end(c, r);
-		drop_filter(r);
 		return;
 	}
 	meta.index = d.index;
@@ -492,7 +389,7 @@ run_read(struct server_call *c, struct reply *r)
 	}
 	meta.filtered = r->rows && rows_may_be_hidden(c);
 	server_freshness(srv, &meta);
-	run_answer(c, &meta, &d, r);
+	result_respond(c, &meta, &d, r);
 }
 
 static bool
@@ -531,7 +428,7 @@ run_write(struct server_call *c, struct reply *r)
 	if (r->error == NULL && entry.len > REPLICA_ENTRY_MAX)
 		reply_error(r, "request too large");
 	if (r->later != NULL)
-		call_postpone(c, r);
+		call_postpone(c, r->later);
 	else if (r->error != NULL || entry.len == 0 ||
 	    !entry_admit(srv, &entry, r))
 		call_end(c, r);
@@ -569,6 +466,12 @@ call_run(struct server_call *c)
 	memset(&r, 0, sizeof(r));
 	wb_init(&r.body, 0);
 	r.lean = c->lean;
+	c->request_hash = 0;
+	if ((r.shared = c->result) != NULL) {
+		c->result = NULL;
+		call_end(c, &r);
+		return;
+	}
 	if (call_refused(c, &r)) {
 		call_end(c, &r);
 		return;
@@ -608,6 +511,7 @@ run_queue(struct server *srv, size_t queue, size_t n)
 	if (queue == QUEUE_SLOW && now < srv->slow_from_ns)
 		return true;
 	for (; n > 0 && now - start < TURN_NS &&
+	    !(queue == QUEUE_SLOW && results_worker_busy(srv)) &&
 	    (c = call_take_next(srv, queue)) != NULL; n--) {
 		call_run(c);
 		now = ev_hrtime();
@@ -622,7 +526,7 @@ static void
 schedule_turn(struct server *srv, bool in_time)
 {
 	uint64_t ms = in_time ? 0 : NEXT_TURN_MS, now = ev_hrtime();
-	size_t queued = 0;
+	size_t queued = 0, slow = fair_queue_length(srv->queue[QUEUE_SLOW]);
 
 	for (size_t i = 0; i < CALL_QUEUES; i++)
 		queued += fair_queue_length(srv->queue[i]);
@@ -630,11 +534,11 @@ schedule_turn(struct server *srv, bool in_time)
 		srv->first_queue = 0;
 	if (srv->pausing)
 		ms = NEXT_TURN_MS;
-	else if (queued == 0)
+	else if (queued == (results_worker_busy(srv) ? slow : 0))
 		return;
-	else if (queued == fair_queue_length(srv->queue[QUEUE_SLOW]) &&
-	    now < srv->slow_from_ns)
-		ms = (srv->slow_from_ns - now) / NS_PER_MS + NEXT_TURN_MS;
+	else if (queued == slow)
+		ms = NEXT_TURN_MS + (now < srv->slow_from_ns ?
+		    (srv->slow_from_ns - now) / NS_PER_MS : 0);
 	ev_timer_set(srv->turn, ms);
 	srv->turn_set = ms == 0 || srv->pausing;
 }

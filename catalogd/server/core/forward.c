@@ -88,18 +88,6 @@ try_again(struct server_call *c, enum call_status status, const char *error)
 	return true;
 }
 
-/* Ends the call with the answer of another server. */
-static void
-call_end_as(struct server_call *c, const uint8_t *body, size_t len)
-{
-	struct reply r;
-
-	memset(&r, 0, sizeof(r));
-	wb_init(&r.body, 0);
-	wb_bytes(&r.body, body, len);
-	call_end(c, &r);
-}
-
 static void
 on_answer(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -112,7 +100,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 			call_fail(c, str_or(error, "EOF"));
 		return;
 	}
-	call_end_as(c, body, len);
+	call_end_with(c, body, len);
 }
 
 /* The caller chooses the name, so all datacenters share one condition. */
@@ -145,7 +133,7 @@ on_datacenter(enum call_status status, const char *error, const uint8_t *body,
 		call_fail(c, str_or(error, "EOF"));
 		return;
 	}
-	call_end_as(c, body, len);
+	call_end_with(c, body, len);
 }
 
 void

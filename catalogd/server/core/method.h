@@ -56,7 +56,11 @@ struct server_method {
 	/* Makes a read a blocking query, whose result is also cached. */
 	void	(*depends)(struct server *, const void *req,
 		    struct depends *);
-	/* Builds the result.  A method has either read() or write(). */
+	/*
+	 * Builds the result.  A method has either read() or write().  With
+	 * depends() or pure, it must have no other effect: its walks of the
+	 * store may be cut short, and it then runs again in another process.
+	 */
 	void	(*read)(struct server *, const void *req,
 		    const struct query_meta *, struct reply *);
 	/*
@@ -83,6 +87,7 @@ struct server_method {
 	void	(*refused)(struct server *, const struct acl *,
 		    struct reply *);
 	struct schema	*rows;		/* what Filter applies to, or NULL */
+	bool		 pure;		/* see read() */
 	bool		 here;		/* any server responds, leader or not */
 	bool		 leader;	/* a read that ignores AllowStale */
 	bool		 any_dc;	/* Datacenter may be empty */

@@ -55,6 +55,7 @@ struct reply {
 	bool		 rows;		/* omit rows that acl may not read */
 	const struct listed *before;	/* the previous result of the same
 					   request, or NULL */
+	uint64_t	 delta_base;	/* that result's number, or 0 */
 
 	/* Outputs, owned by the reply. */
 	struct wbuf	 body;

@@ -20,17 +20,12 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/bufcache.h"
 #include "common/base/rng.h"
+#include "common/base/siphash.h"
 
 #define KEPT_MAX 256
 #define KEPT_BYTES_MAX (16u << 20)
 #define UNUSED_MS 5000
 #define SENDING_MS 50		/* how often large ones are looked at */
-
-/* What an answer depends on beside the question. */
-struct basis {
-	struct query_meta	 meta;
-	uint64_t		 rows, coordinates;
-};
 
 struct kept {
 	RB_ENTRY(kept)		 by_question;
@@ -39,7 +34,7 @@ struct kept {
 	bool			 lean;
 	uint8_t			*body;
 	size_t			 len;
-	struct basis		 basis;
+	struct result_basis	 basis;
 	struct shared		*answer;
 	struct listed		 listed;	/* its rows */
 	const struct acl	*acl;		/* held: whoever asked may see it */
@@ -90,6 +85,30 @@ question_of(const struct server_call *c)
 	else
 		rb_init(&r, c->body, c->len);
 	return r;
+}
+
+uint64_t
+share_request_hash(const struct server_call *c)
+{
+	struct rbuf asked = question_of(c);
+
+	return (siphash_private(asked.p, asked.n) + c->method->id) |
+	    UINT64_C(1) << 63;
+}
+
+bool
+share_same_request(const struct server_call *a, const struct server_call *b)
+{
+	struct rbuf asked = question_of(a);
+	size_t len = asked.n;
+	char *first = xmemdup_str(asked.p, len);
+	bool same;
+
+	asked = question_of(b);
+	same = a->method == b->method && a->lean == b->lean && asked.n == len &&
+	    memcmp(first, asked.p, len) == 0;
+	free(first);
+	return same;
 }
 
 static struct kept *
@@ -209,11 +228,11 @@ share_free(struct server *srv)
 	free(srv->share);
 }
 
-static struct basis
-basis_of(const struct server *srv, const struct query_meta *meta,
+struct result_basis
+share_basis(const struct server *srv, const struct query_meta *meta,
     const struct depends *d)
 {
-	struct basis b = { .meta = *meta };
+	struct result_basis b = { .meta = *meta };
 
 	b.rows = d->exact ? d->index : store_applied(srv->store);
 	b.coordinates = store_index(srv->store)->coordinates;
@@ -221,7 +240,7 @@ basis_of(const struct server *srv, const struct query_meta *meta,
 }
 
 static bool
-basis_same(const struct basis *a, const struct basis *b)
+basis_same(const struct result_basis *a, const struct result_basis *b)
 {
 	return a->rows == b->rows && a->coordinates == b->coordinates &&
 	    a->meta.index == b->meta.index &&
@@ -231,15 +250,13 @@ basis_same(const struct basis *a, const struct basis *b)
 }
 
 struct shared *
-share_take(const struct server_call *c, const struct query_meta *meta,
-    const struct depends *d)
+share_take(const struct server_call *c, const struct result_basis *now)
 {
-	struct basis now = basis_of(c->srv, meta, d);
 	struct share *s = c->srv->share;
 	struct kept *k;
 
 	/* The question has the token, whose rights may be others now. */
-	if ((k = find(c)) == NULL || !basis_same(&k->basis, &now) ||
+	if ((k = find(c)) == NULL || !basis_same(&k->basis, now) ||
 	    k->acl != c->acl)
 		return NULL;
 	k->used_ms = ev_now(c->srv->ev);
@@ -261,16 +278,16 @@ share_before(const struct server_call *c)
 static void
 note_delta(struct reply *r)
 {
-	if (r->before == NULL || r->delta.err)
+	if (r->delta_base == 0 || r->delta.err)
 		return;
-	r->shared->before = r->before->answer->number;
+	r->shared->before = r->delta_base;
 	r->shared->delta = r->delta;
 	wb_init(&r->delta, 0);
 }
 
 void
-share_keep(const struct server_call *c, const struct query_meta *meta,
-    const struct depends *d, struct reply *r)
+share_keep(const struct server_call *c, const struct result_basis *basis,
+    struct reply *r)
 {
 	struct share *s = c->srv->share;
 	struct shared *answer = r->shared;
@@ -288,7 +305,7 @@ share_keep(const struct server_call *c, const struct query_meta *meta,
 	asked = question_of(c);
 	k->body = (uint8_t *)xmemdup_str(asked.p, asked.n);
 	k->len = asked.n;
-	k->basis = basis_of(c->srv, meta, d);
+	k->basis = *basis;
 	k->answer = shared_keep(answer);
 	k->listed = r->listed;
 	k->listed.answer = answer;

@@ -17,6 +17,7 @@
 #include "common/base/delta.h"
 #include "common/codec/msgpack.h"
 #include "common/response/summary.h"
+#include "common/response/summary_page.h"
 
 #define LIST_USUAL 4096	/* bytes of a few instances */
 
@@ -222,7 +223,7 @@ reply_instances(struct server *srv, const struct query_meta *meta,
 
 void
 reply_service_summaries(const struct query_meta *meta, struct instances *in,
-    struct reply *r)
+    const struct summary_page *page, struct reply *r)
 {
 	struct indexed_service_summaries a = { 0 };
 	struct summary_instances all = { 0 };
@@ -239,6 +240,7 @@ reply_service_summaries(const struct query_meta *meta, struct instances *in,
 	}
 	free(row.checks.item);
 	summary_services(&all, &a.rows);
+	summary_page_services(page, &a);
 	META_PUT(&a, meta);
 	reply_encode(r, &indexed_service_summaries_schema, &a);
 	a.consistency_level = NULL;	/* borrowed */

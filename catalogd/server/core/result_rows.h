@@ -15,6 +15,7 @@ struct node;
 struct query_meta;
 struct reply;
 struct server;
+struct summary_page;
 
 /* A row to encode.  The pointers are borrowed from the store. */
 struct instance {
@@ -36,9 +37,9 @@ struct instances {
  */
 void reply_instances(struct server *, const struct query_meta *,
     struct instances *in, struct reply *);
-/* The same, but the body has the totals for each service name. */
+/* The same, but with the totals for each service name.  page may be NULL. */
 void reply_service_summaries(const struct query_meta *, struct instances *in,
-    struct reply *);
+    const struct summary_page *page, struct reply *);
 /*
  * A store_check_fn that appends a shallow copy of the check to arg, a struct
  * health_check_vec.  The caller frees only the vector's item array.

@@ -110,6 +110,7 @@ struct server {
 	struct claims		*claims;	/* core/claims.c */
 	struct server_clock	*clock;		/* core/clock.c */
 	struct share		*share;		/* core/result_cache.c */
+	struct results		*results;	/* core/result.c */
 	struct room		*room;		/* core/backpressure.c */
 	struct told		*told;		/* core/history_log.c */
 	struct reconciler	*reconciler;	/* cluster/reconcile.c */

@@ -14,6 +14,7 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/sort_rtt.h"
 #include "common/response/summary.h"
+#include "common/response/summary_page.h"
 #include "common/types/names.h"
 
 static uint64_t
@@ -315,9 +316,20 @@ health_checks_in_state_read(struct server *srv, const void *arg,
 /* ---- dumps ---- */
 
 struct dump_arg {
+	struct indexed_node_dump	 a;	/* must be the first member */
 	const struct server		*srv;
-	struct indexed_node_dump	 a;
+	const struct summary_page	*page;	/* NULL: all rows */
 };
+
+static bool
+page_is_valid(const struct summary_page *page, struct reply *r)
+{
+	const char *error = page != NULL ? summary_page_error(page) : NULL;
+
+	if (error != NULL)
+		reply_error(r, "%s", error);
+	return error == NULL;
+}
 
 static bool
 add_service(const struct node *n, const struct node_service *s, void *arg)
@@ -352,10 +364,12 @@ static void
 encode_summaries(struct reply *r, struct schema *s, const void *obj)
 {
 	const struct indexed_node_dump *dump = obj;
+	const struct dump_arg *x = obj;
 	struct indexed_node_summaries a = { 0 };
 
 	(void)s;
 	summary_nodes(&dump->dump, &a.rows);
+	summary_page_nodes(x->page, &a);
 	META_PUT(&a, dump);
 	reply_encode(r, &indexed_node_summaries_schema, &a);
 	a.consistency_level = NULL;	/* borrowed */
@@ -428,8 +442,11 @@ internal_node_dump_read(struct server *srv, const void *arg,
 	const struct dc_request *req = arg;
 	struct dump_arg x;
 
+	if (!page_is_valid(req->page, r))
+		return;
 	memset(&x, 0, sizeof(x));
 	x.srv = srv;
+	x.page = req->page;
 	store_each_node(srv->store, add_info, &x);
 	reply_dump(&x, meta, r, req->summary ? encode_summaries : reply_encode);
 }
@@ -473,6 +490,8 @@ internal_service_dump_read(struct server *srv, const void *arg,
 	struct health_arg x = { .srv = srv };
 	struct term term;
 
+	if (!page_is_valid(req->page, r))
+		return;
 	if (req->use_service_kind)
 		x.kind = str_or(req->service_kind, "");
 	if (kind_term(req, &term)) {
@@ -481,7 +500,7 @@ internal_service_dump_read(struct server *srv, const void *arg,
 	} else
 		store_each_name(srv->store, add_health_of, &x);
 	if (req->summary)
-		reply_service_summaries(meta, &x.found, r);
+		reply_service_summaries(meta, &x.found, req->page, r);
 	else
 		reply_instances(srv, meta, &x.found, r);
 	free(x.found.item);

@@ -249,7 +249,7 @@ key_purge_write(struct server *srv, void *arg, struct wbuf *entry,
 
 ANSWER_METHOD(key_retention)
 WRITE_METHOD(key_retention_set)
-ANSWER_METHOD(key_history, .judge = judge_key)
-ANSWER_METHOD(key_history_list, .judge = judge_keys)
+ANSWER_METHOD(key_history, .judge = judge_key, .pure = true)
+ANSWER_METHOD(key_history_list, .judge = judge_keys, .pure = true)
 WRITE_METHOD(key_rollback, .judge = judge_rollback, .done = key_rollback_done)
 WRITE_METHOD(key_purge, .judge = judge_purge)

@@ -517,6 +517,6 @@ WRITE_METHOD(query_apply, .judge = judge_query)
 READ_METHOD(query_get, .judge = judge_query_get)
 READ_METHOD(query_list)
 ANSWER_METHOD(query_execute, .secret = secret_of_query,
-    .failover = failover_start)
-ANSWER_METHOD(query_execute_remote, .secret = secret_of_remote)
+    .failover = failover_start, .pure = true)
+ANSWER_METHOD(query_execute_remote, .secret = secret_of_remote, .pure = true)
 ANSWER_METHOD(query_explain, .judge = judge_explain)

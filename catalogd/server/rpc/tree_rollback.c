@@ -513,5 +513,5 @@ tree_rollback_done(struct server *srv, const void *arg, uint64_t index,
 	mp_bool(&r->body, done);
 }
 
-ANSWER_METHOD(tree_plan, .judge = judge_plan)
+ANSWER_METHOD(tree_plan, .judge = judge_plan, .pure = true)
 WRITE_METHOD(tree_rollback, .judge = judge_rollback, .done = tree_rollback_done)

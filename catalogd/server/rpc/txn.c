@@ -324,4 +324,4 @@ txn_read_read(struct server *srv, const void *arg,
 /* ---- how each is carried out ---- */
 
 WRITE_METHOD(txn_apply)
-ANSWER_METHOD(txn_read)
+ANSWER_METHOD(txn_read, .pure = true)

@@ -26,7 +26,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/reply.h"
-#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/result.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/expiry.h"
@@ -151,7 +151,7 @@ snapshot_index(const struct server *srv, uint64_t index)
 static void
 install(struct server *srv, struct store *store)
 {
-	share_clear(srv);
+	results_discard(srv);
 	watch_new_store(srv, store);
 	store_free(srv->store);
 	srv->store = store;

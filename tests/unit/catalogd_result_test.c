@@ -1,0 +1,269 @@
+/*
+ * Results that are too large for the event loop, and are built by a worker.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/result.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/util.h"
+#include "tests/unit/catalogd_world.h"
+
+#define KEYS	12000
+#define VALUE	300	/* bytes */
+#define PER_TXN	100
+#define READERS	20
+
+static struct key_request tree = { .datacenter = DC, .key = S("k/") };
+
+static void
+apply(struct world *w, struct txn_request *txn)
+{
+	txn->datacenter = xstrdup("dc1");
+	ck_error(w, "Txn.Apply", &txn_request_schema, txn, NULL);
+	schema_clear(&txn_request_schema, txn);
+	memset(txn, 0, sizeof(*txn));
+}
+
+static void
+add_key(struct txn_request *txn, size_t number, uint64_t flags)
+{
+	struct txn_kv	*kv = xcalloc(1, sizeof(*kv));
+
+	kv->verb = xstrdup("set");
+	xasprintf(&kv->entry.key, "k/%05zu", number);
+	kv->entry.flags = flags;
+	kv->entry.value = (struct bytes){ xcalloc(1, VALUE), VALUE, true };
+	((struct txn_op *)VEC_ADD(&txn->ops))->kv = kv;
+}
+
+static void
+setup(struct world *w)
+{
+	struct txn_request	txn = { 0 };
+
+	world_setup(w);
+	for (size_t i = 0; i < KEYS; i++) {
+		add_key(&txn, i, 0);
+		if (txn.ops.n == PER_TXN)
+			apply(w, &txn);
+	}
+}
+
+/* Gives the first and the last key these flags, in one transaction. */
+static void
+stamp(struct world *w, uint64_t flags)
+{
+	struct txn_request	txn = { 0 };
+
+	add_key(&txn, 0, flags);
+	add_key(&txn, KEYS - 1, flags);
+	apply(w, &txn);
+}
+
+/* Waits for a list, checks that it shows one state, and returns its stamp. */
+static uint64_t
+stamp_of(struct answer *a)
+{
+	struct indexed_dir_entries	list;
+	uint64_t			flags;
+
+	if (!a->there)
+		await(a);
+	answer_decode(a, &indexed_dir_entries_schema, &list);
+	ck_assert_uint_eq(list.entries.n, KEYS);
+	flags = list.entries.item[0].flags;
+	ck_assert_uint_eq(list.entries.item[KEYS - 1].flags, flags);
+	ck_assert_uint_eq(list.entries.item[KEYS - 1].modify_index, list.index);
+	schema_clear(&indexed_dir_entries_schema, &list);
+	return flags;
+}
+
+static struct server_call *
+begin_list(struct world *w, struct answer *a)
+{
+	return begin(w, "KVS.List", &key_request_schema, &tree, a);
+}
+
+/*
+ * Runs small calls until the worker has the call.  Each needs only a few turns
+ * of the loop, and the result needs more to pass through the pipe.
+ */
+static void
+await_worker(struct world *w, const struct server_call *c,
+    const struct answer *a)
+{
+	do
+		(void)count_nodes(w);
+	while (!a->there && c->state != CALL_BUILDING);
+	ck_assert(!a->there);
+}
+
+/* Stops the only child process, so that the test decides when it finishes. */
+static pid_t
+stop_worker(void)
+{
+	char	 text[32] = "";
+	FILE	*f = fopen("/proc/thread-self/children", "r");
+	pid_t	 pid;
+
+	ck_assert_ptr_nonnull(f);
+	ck_assert_ptr_nonnull(fgets(text, sizeof(text), f));
+	ck_assert_int_eq(fclose(f), 0);
+	pid = (pid_t)strtol(text, NULL, 10);
+	ck_assert_int_gt(pid, 0);
+	ck_assert_int_eq(kill(pid, SIGSTOP), 0);
+	return pid;
+}
+
+START_TEST(writes_go_on_and_the_result_shows_one_state)
+{
+	struct answer	early, late;
+	struct world	w;
+	uint64_t	visits;
+	pid_t		worker;
+
+	setup(&w);
+	stamp(&w, 1);
+	visits = store_count_visits(w.srv->store);
+	await_worker(&w, begin_list(&w, &early), &early);
+	worker = stop_worker();
+	ck_assert_uint_lt(store_count_visits(w.srv->store) - visits, KEYS / 2);
+	stamp(&w, 2);
+	/* This one must not get the result that is already being built. */
+	(void)begin_list(&w, &late);
+	(void)count_nodes(&w);
+	ck_assert(!early.there && !late.there);
+	ck_assert_int_eq(kill(worker, SIGCONT), 0);
+	ck_assert_uint_eq(stamp_of(&early), 1);
+	ck_assert_uint_eq(stamp_of(&late), 2);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(equal_requests_share_a_worker_although_the_first_is_cancelled)
+{
+	struct server_call	*c[READERS];
+	struct answer		 a[READERS];
+	struct world		 w;
+	size_t			 i;
+
+	setup(&w);
+	stamp(&w, 1);
+	for (i = 0; i < READERS; i++)
+		c[i] = begin_list(&w, &a[i]);
+	await_worker(&w, c[READERS - 1], &a[READERS - 1]);
+	for (i = 0; i < READERS; i++)
+		ck_assert_int_eq(c[i]->state, CALL_BUILDING);
+	server_call_cancel(c[0]);
+	answer_clear(&a[0]);
+	stamp(&w, 2);
+	for (i = 1; i < READERS; i++)
+		ck_assert_uint_eq(stamp_of(&a[i]), 1);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(discarded_result_is_built_again)
+{
+	struct answer	a;
+	struct world	w;
+	pid_t		worker;
+
+	setup(&w);
+	stamp(&w, 1);
+	await_worker(&w, begin_list(&w, &a), &a);
+	worker = stop_worker();
+	stamp(&w, 2);
+	results_discard(w.srv);
+	ck_assert_int_eq(kill(worker, SIGCONT), 0);
+	ck_assert_uint_eq(stamp_of(&a), 2);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(killed_worker_fails_only_its_own_call)
+{
+	struct answer	a;
+	struct world	w;
+
+	setup(&w);
+	stamp(&w, 1);
+	await_worker(&w, begin_list(&w, &a), &a);
+	ck_assert_int_eq(kill(stop_worker(), SIGKILL), 0);
+	await(&a);
+	ck_assert_ptr_nonnull(strstr(str_or(a.error, ""), "has died"));
+	answer_clear(&a);
+	(void)begin_list(&w, &a);
+	ck_assert_uint_eq(stamp_of(&a), 1);
+	world_clear(&w);
+}
+END_TEST
+
+/* Without a descriptor for the pipe, there can be no worker. */
+START_TEST(loop_builds_the_same_bytes_if_no_worker_starts)
+{
+	struct rlimit	 usual, none;
+	struct answer	 forked, direct;
+	struct world	 w;
+
+	setup(&w);
+	(void)begin_list(&w, &forked);
+	await(&forked);
+	results_discard(w.srv);
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &usual), 0);
+	none = (struct rlimit){ 0, usual.rlim_max };
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &none), 0);
+	(void)begin_list(&w, &direct);
+	await(&direct);
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &usual), 0);
+	ck_assert(!results_worker_busy(w.srv));
+	ck_assert_uint_gt(forked.body.len, KEYS);
+	ck_assert_uint_eq(forked.body.len, direct.body.len);
+	ck_assert_mem_eq(forked.body.p, direct.body.p, direct.body.len);
+	answer_clear(&forked);
+	answer_clear(&direct);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(next_version_of_a_service_needs_no_worker)
+{
+	struct indexed_check_service_nodes	 list;
+	struct world				 w;
+	uint64_t				 visits;
+	char					 id[16];
+
+	world_setup(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	for (size_t i = 0; i < KEYS / 2; i++) {
+		(void)snprintf(id, sizeof(id), "%05zu", i);
+		put_service(&w, "n1", id, "web", "old");
+	}
+	service_nodes(&w, "web", &list);
+	schema_clear(&indexed_check_service_nodes_schema, &list);
+	put_service(&w, "n1", id, "web", "new");
+	visits = store_count_visits(w.srv->store);
+	service_nodes(&w, "web", &list);
+	ck_assert_uint_eq(store_count_visits(w.srv->store) - visits, KEYS / 2);
+	ck_assert_uint_eq(list.nodes.n, KEYS / 2);
+	ck_assert_str_eq(list.nodes.item[0].service.tags.item[0], "old");
+	ck_assert_str_eq(list.nodes.item[KEYS / 2 - 1].service.tags.item[0],
+	    "new");
+	schema_clear(&indexed_check_service_nodes_schema, &list);
+	world_clear(&w);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_result",
+    writes_go_on_and_the_result_shows_one_state,
+    equal_requests_share_a_worker_although_the_first_is_cancelled,
+    discarded_result_is_built_again,
+    killed_worker_fails_only_its_own_call,
+    loop_builds_the_same_bytes_if_no_worker_starts,
+    next_version_of_a_service_needs_no_worker)
