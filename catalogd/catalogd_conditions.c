@@ -20,6 +20,7 @@
 #include "common/proxy/describe.h"
 #include "common/types/container.h"
 #include "common/types/names.h"
+#include "common/types/virtual.h"
 
 #define TOKEN_WARN_NS	((int64_t)7 * 24 * 3600 * NS_PER_S)
 #define UNSYNCED_MS	15000	/* an election or a restart is over by then */
@@ -305,6 +306,19 @@ check_other_proxies(const struct catalogd *c)
 }
 
 static void
+check_transparent(const struct catalogd *c)
+{
+	struct local_service *s;
+
+	RB_FOREACH(s, local_services, &c->agent->services)
+		if (!s->deleted && service_is_transparent(&s->svc) &&
+		    sidecar_is_for_proxyd(&s->svc))
+			condition_set(CONDITION_NOT_REDIRECTED, s->svc.id,
+			    "proxyd runs it. It serves the whole host, and so "
+			    "relays only the listed upstreams.");
+}
+
+static void
 check_sidecars(const struct catalogd *c)
 {
 	struct proxy_status		 status;
@@ -314,6 +328,8 @@ check_sidecars(const struct catalogd *c)
 	ports_each_conflict(c->agent->ports, on_conflict, NULL);
 	if (c->sidecars == NULL)
 		check_other_proxies(c);
+	else
+		check_transparent(c);
 	sidecars_status(c->sidecars, &status);
 	for (i = 0; i < status.sidecars.n; i++) {
 		s = &status.sidecars.item[i];

@@ -186,6 +186,22 @@ answer_node(struct answering *a)
 }
 
 static void
+answer_virtual(struct answering *a)
+{
+	const struct question	*q = &a->question;
+	const struct view	*v;
+
+	v = lookup(a, VIEW_VIRTUAL, q->name, q->name_len);
+	if (v == NULL || v->n == 0)
+		negative(a, DNS_NXDOMAIN);
+	else if (a->q.qtype == DNS_T_A || a->q.qtype == DNS_T_ANY)
+		(void)put_addr(a, ANSWERS, &a->self, &v->inst[0], INST_V4,
+		    v->ttl);
+	else
+		nodata(a);
+}
+
+static void
 answer_addr(struct answering *a)
 {
 	struct inst	i = { 0 };
@@ -326,6 +342,9 @@ answer_ours(struct answering *a, enum answer_end *end)
 		break;
 	case Q_NODE:
 		answer_node(a);
+		break;
+	case Q_VIRTUAL:
+		answer_virtual(a);
 		break;
 	case Q_ADDR:
 		answer_addr(a);

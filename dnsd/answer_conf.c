@@ -101,6 +101,7 @@ answer_ttl(const struct answer_conf *c, const struct view *v,
 {
 	switch (v->kind) {
 	case VIEW_NODE:
+	case VIEW_VIRTUAL:
 		return c->node_ttl;
 	case VIEW_REVERSE:
 	case VIEW_COORDS:

@@ -393,7 +393,7 @@ may_read_view(const struct view *v, void *arg)
 		return false;
 	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ||
 	    mv.kind == VIEW_CONNECT ? mv.name : mv.service);
-	for (i = 0; ok && i < mv.entries.n; i++) {
+	for (i = 0; ok && mv.kind != VIEW_VIRTUAL && i < mv.entries.n; i++) {
 		e = &mv.entries.item[i];
 		ok = acl_allows(acl, ACL_NODE, MAY_READ, e->node) &&
 		    may_read_service(acl, e->service);

@@ -109,7 +109,8 @@ kind_name(enum question_kind kind)
 	static const char *const names[Q_REVERSE + 1] = {
 		[Q_FOREIGN] = DNS_KIND_OUTSIDE, [Q_REVERSE] = DNS_KIND_OUTSIDE,
 		[Q_SERVICE] = DNS_KIND_SERVICE, [Q_CONNECT] = DNS_KIND_CONNECT,
-		[Q_NODE] = DNS_KIND_NODE, [Q_QUERY] = DNS_KIND_QUERY
+		[Q_NODE] = DNS_KIND_NODE, [Q_QUERY] = DNS_KIND_QUERY,
+		[Q_VIRTUAL] = DNS_KIND_VIRTUAL
 	};
 
 	return str_or(names[kind], DNS_KIND_OTHER);

@@ -234,7 +234,7 @@ load_one(const uint8_t *raw, size_t len, uint64_t age_ms, void *arg)
 		return;
 	if (!str_empty(mv.name) && str_empty(mv.error) &&
 	    (mv.exists || mv.kind == VIEW_SERVICE) &&
-	    mv.kind >= VIEW_SERVICE && mv.kind <= VIEW_CONNECT) {
+	    mv.kind >= VIEW_SERVICE && mv.kind <= VIEW_VIRTUAL) {
 		name = view_name(&mv);
 		v = l->view(&mv, l->arg);
 		view_keep(v, raw, len);

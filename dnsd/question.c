@@ -4,6 +4,7 @@
  *	[tag.]name.service[.PORT.port][.dc].domain
  *	_name._tag.service[.dc].domain, _name._tag[.dc].domain (RFC 2782)
  *	name.connect[.dc].domain
+ *	name.virtual[.dc].domain
  *	name.node[.dc].domain
  *	name.query[.dc].domain
  *	hex.addr[.dc].domain
@@ -280,6 +281,31 @@ take_port(struct question *q, struct labels *l)
 	l->n -= end - start;
 }
 
+/*
+ * Reads "NAME.virtual" and the name above it, in this datacenter only.  Returns
+ * false for any other name.  After a keyword or the protocol of an SRV name,
+ * "virtual" is the name of a datacenter.
+ */
+static bool
+read_virtual(struct question *q, const struct dns_zone *z,
+    const struct labels *l)
+{
+	size_t	n = l->n;
+
+	if (n >= 2 && label_same(l->at[n - 1], z->dc))
+		n--;
+	if (n == 0 || !label_is(l->at[--n], "virtual"))
+		return false;
+	for (size_t i = 1; i < l->n; i++)
+		if (keyword_of(l->at[i]) != NULL || underlined(l, i))
+			return false;
+	if (n == 0)
+		q->kind = Q_ABOVE;
+	else if (join(l, 0, n, 0, q->name, &q->name_len) == 0)
+		q->kind = Q_VIRTUAL;
+	return true;
+}
+
 /* Labels left of the domain. */
 static void
 read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
@@ -293,6 +319,8 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 	take_port(q, l);
 	if (ends_in_dc_marker(l))
 		l->n--;
+	if (read_virtual(q, z, l))
+		return;
 	for (i = l->n; i-- > 0; ) {
 		if ((k = keyword_of(l->at[i])) != NULL)
 			break;

@@ -62,14 +62,16 @@ refusals_note_empty(const struct acl *acl, const struct answer_conf *conf,
 	enum acl_resource	resource;
 
 	if (!read_question(&q, conf, query, len) ||
-	    (q.kind != Q_SERVICE && q.kind != Q_CONNECT && q.kind != Q_NODE))
+	    (q.kind != Q_SERVICE && q.kind != Q_CONNECT && q.kind != Q_NODE &&
+	    q.kind != Q_VIRTUAL))
 		return;
 	make_printable(q.name);
 	resource = q.kind == Q_NODE ? ACL_NODE : ACL_SERVICE;
 	if (!acl_allows(acl, resource, MAY_READ, q.name))
 		condition_set(CONDITION_DNS_DENIED, "", "The last one needed "
 		    "%s:read on \"%s\".", acl_resource_names[resource], q.name);
-	else if (q.kind != Q_NODE && !acl_reads_prefix(acl, ACL_NODE, ""))
+	else if (q.kind != Q_NODE && q.kind != Q_VIRTUAL &&
+	    !acl_reads_prefix(acl, ACL_NODE, ""))
 		note_hidden_nodes(acl, q.name, str_or(conf->node, ""));
 }
 

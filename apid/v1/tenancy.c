@@ -54,7 +54,8 @@ static const struct { const char *path, *text; } missing[] = {
 	{ "/v1/namespace*", "Namespaces" ENTERPRISE },
 	{ "/v1/operator/utilization", "Utilization reports" ENTERPRISE },
 	{ "/v1/operator/feature*", "disco has no feature gates" },
-	{ "/v1/internal/service-virtual-ip", "disco has no virtual addresses" },
+	{ "/v1/internal/service-virtual-ip",
+	    "disco has no manual virtual addresses" },
 	{ "/api/*", "disco does not have the resource API" }
 };
 

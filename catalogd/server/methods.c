@@ -13,6 +13,7 @@
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"
+#include "common/types/virtual.h"
 
 #define BY_STORE(id, ...) extern const struct server_method id##_method;
 #include "common/privsep/method.def"

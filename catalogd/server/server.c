@@ -42,6 +42,7 @@
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/rpc/unsupported.h"
+#include "catalogd/server/rpc/virtual_calls.h"
 #include "catalogd/server/server.h"
 #include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/server/stream/listener.h"
@@ -462,6 +463,7 @@ server_free(struct server *srv)
 	session_free(srv);
 	expiry_free(srv);
 	lease_check_free(srv);
+	virtual_calls_free(srv);
 	key_sets_free(srv);
 	snapshot_free(srv);
 	coordinate_free(srv);

@@ -67,6 +67,7 @@ enum watch_kind {
 	WATCH_CONFIG_NAME,	/* an entry of that name, except intentions */
 	WATCH_INTENTIONS_TO,	/* the intentions with that destination */
 	WATCH_INTENTIONS_FROM,	/* an entry that has or had that source */
+	WATCH_VIRTUAL,		/* any virtual address */
 	WATCH_HISTORY,		/* any row of it */
 	WATCH_SECURITY,		/* any row of the security table */
 	WATCH_LEASE,		/* a lease, by store_lease_name() */

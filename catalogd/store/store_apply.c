@@ -7,6 +7,7 @@
 #include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_security.h"
+#include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 
 enum { E_CONSUL = 1, E_ACL = 2 };

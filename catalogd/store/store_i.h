@@ -259,6 +259,16 @@ RB_HEAD(security_tree, security_node);		/* by kind, then name */
 RB_HEAD(config_tree, config_row);		/* by kind, then name */
 RB_HEAD(config_refs, config_ref);		/* by the service referred to */
 
+/* ---- virtual addresses: store_virtual_i.h ---- */
+
+struct virtual_table {
+	RB_HEAD(virtual_names, virtual_row) names;
+	RB_HEAD(virtual_offsets, virtual_row) offsets;
+	uint32_t		 counter;	/* the last offset assigned */
+	size_t			 instances;	/* of all services in the mesh */
+	size_t			 transparent;	/* of those */
+};
+
 struct store {
 	struct node_tree	 nodes;
 	struct node_id_tree	 node_ids;
@@ -283,6 +293,7 @@ struct store {
 	struct config_tree	 config;
 	struct config_refs	 config_refs;
 	bool			 config_valid;	/* known to break no rule */
+	struct virtual_table	 virtuals;
 	struct kept_list	 kept;		/* that Consul's log changes */
 	/* Other records: those before the first known one, and the rest. */
 	struct kept_list	 leading, trailing;

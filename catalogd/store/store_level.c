@@ -11,11 +11,13 @@
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_security.h"
 #include "catalogd/store/store_snapshot.h"
+#include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
 #include "common/schema/walk.h"
 #include "common/types/connect.h"
 #include "common/types/ticket.h"
+#include "common/types/virtual.h"
 
 SCHEMA_DEFINE(level_state, LEVEL_STATE)
 SCHEMA_DEFINE(log_note, LOG_NOTE)
@@ -235,6 +237,12 @@ visit_ports(const struct node *n, const struct node_service *svc, void *x)
 }
 
 static bool
+visit_transparent(const struct node *n, const struct node_service *svc, void *x)
+{
+	return report_if(service_is_transparent(svc), n->node, svc->id, x);
+}
+
+static bool
 visit_session_check(const struct node *n, const struct health_check *c, void *x)
 {
 	return report_if(check_is_for_session(c), n->node, c->check_id, x);
@@ -286,6 +294,10 @@ static const struct store_feature several_ports = { 6,
     "services with several ports", "register them with one port" };
 static const struct store_feature session_checks = { LEVEL_SESSION_CHECKS,
     "checks that follow a session", "deregister them" };
+/* A downgrade drops the virtual addresses, which only these depend on. */
+static const struct store_feature transparent_sidecars = { LEVEL_VIRTUAL,
+    "transparent sidecars", "list their upstreams and remove the mode, or "
+    "deregister them" };
 
 static void
 each_required(const struct store *s, unsigned level, store_feature_fn *fn,
@@ -311,6 +323,9 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 	x.feature = &session_checks;
 	if (session_checks.since > level)
 		store_each_check(s, NULL, visit_session_check, &x);
+	x.feature = &transparent_sidecars;
+	if (transparent_sidecars.since > level && store_virtual_enabled(s))
+		store_each_service(s, NULL, NULL, visit_transparent, &x);
 }
 
 static void
@@ -414,7 +429,8 @@ level_use(struct store *s, uint64_t index, unsigned minimum)
 }
 
 static void
-level_set(struct store *s, uint64_t index, const struct level_state *to)
+level_set(struct store *s, uint64_t index, const struct level_state *to,
+    struct changes *ch)
 {
 	struct level_state	*l = &s->level;
 	bool			 downgrade = to->checked != 0;
@@ -430,6 +446,8 @@ level_set(struct store *s, uint64_t index, const struct level_state *to)
 	l->held = to->held;
 	if (downgrade)
 		l->downgraded = index;
+	if (downgrade && l->level < LEVEL_VIRTUAL)
+		virtual_disable(s, index, ch);
 }
 
 void
@@ -441,7 +459,7 @@ apply_note(struct store *s, uint64_t index, const struct log_note *note,
 	(void)a;
 	apply_history(s, index, &history, ch);
 	if (note->level.level != 0)
-		level_set(s, index, &note->level);
+		level_set(s, index, &note->level, ch);
 }
 
 /* ---- snapshots ---- */

@@ -29,6 +29,8 @@ struct wbuf;
 #define LEVEL_OWNERS	6
 /* From this level on, sessions set the status of the checks that name them. */
 #define LEVEL_SESSION_CHECKS 6
+/* From this level on, the servers can assign virtual addresses. */
+#define LEVEL_VIRTUAL	7
 
 /*
  * Held: a downgrade is in progress, so the leader must not raise the level.
@@ -40,6 +42,7 @@ struct wbuf;
  * The other fields are never in an entry.  Newest is the highest level of a
  * feature that has been used.  Used and Downgraded are the indexes of the last
  * use of a feature above LEVEL_BASE, and of the last downgrade.
+ * VirtualAddresses means that they are assigned; see store_virtual.h.
  */
 #define LEVEL_STATE(F, T)						\
 	F(T, UINT, , level, "Level", 0, NULL)				\
@@ -48,7 +51,8 @@ struct wbuf;
 	F(T, UINT, , checked, "Checked", 0, NULL)			\
 	F(T, UINT, , newest, "Newest", 0, NULL)				\
 	F(T, UINT, , used, "Used", 0, NULL)				\
-	F(T, UINT, , downgraded, "Downgraded", 0, NULL)
+	F(T, UINT, , downgraded, "Downgraded", 0, NULL)			\
+	F(T, BOOL, , virtual_addresses, "VirtualAddresses", S_OPT, NULL)
 SCHEMA_DECLARE(level_state, LEVEL_STATE)
 
 /* The body of ENTRY_NOTE.  A level of 0 means that it has none. */

@@ -14,6 +14,7 @@
 #include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_lock_delay.h"
 #include "catalogd/store/store_snapshot.h"
+#include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/query/scope.h"
@@ -324,7 +325,7 @@ restore_old_bootstrap(struct restore *r)
 		r->s->index.acl_bootstrap = b.modify_index;
 }
 
-/* Consul needs some records, such as virtual addresses, before the nodes. */
+/* Consul needs some records before the nodes. */
 static void
 restore_unknown(struct restore *r, uint8_t type)
 {
@@ -607,6 +608,11 @@ restore_record(struct restore *r)
 	case REC_NOTE:
 		restore_note(r);
 		break;
+	case REC_VIRTUAL:
+	case REC_VIRTUAL_FREE:
+		if (!virtual_restore(r->s, type, &r->rb))
+			restore_unknown(r, type);
+		return;
 	default:
 		restore_unknown(r, type);
 		return;

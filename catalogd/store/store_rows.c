@@ -11,6 +11,7 @@
 
 #include "catalogd/store/store_i.h"
 #include "catalogd/store/store_use.h"
+#include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
 #include "common/types/names.h"
@@ -300,6 +301,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 	}
 	/* Consul's backups have no Port beside Ports. */
 	src->port = service_ports_default(src->port, &src->ports);
+	virtual_tag(s, index, src, ch);
 	svc = service_find(n, src->id);
 	came = svc == NULL;
 	if (svc == NULL) {
@@ -322,6 +324,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 		/* A proxy may be about to leave its destination. */
 		changes_instance(ch, svc);
 		use_service(svc, USE_RELEASE);
+		virtual_count(s, &svc->s, false);
 		if (strcasecmp(str_or(src->service, ""), svc->set->name) != 0) {
 			history_service(s, index, svc, false, ch);
 			came = true;
@@ -341,6 +344,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 	memset(src, 0, sizeof(*src));
 	svc->s.modify_index = index;
 	use_service(svc, USE_CHARGE);
+	virtual_count(s, &svc->s, true);
 	svc->kind = kind_index(s, svc->s.kind);
 	s->index.services = index;
 	terms_set_service(s, svc, ch);
@@ -370,6 +374,7 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 	terms_drop(s, &svc->terms, ch);
 	terms_touch(&n->terms, WATCH_TERM_SERVICES, ch);
 	use_service(svc, USE_RELEASE);
+	virtual_count(s, &svc->s, false);
 	RB_REMOVE(service_tree, &n->services, svc);
 	s->nservices--;
 	/* Consul's checks have a new index, too, even if it had none. */

@@ -33,6 +33,8 @@ enum record {
 	REC_CHUNKING = 29,
 	REC_FEDERATION = 30,
 	REC_METADATA = 31,
+	REC_VIRTUAL = 32,
+	REC_VIRTUAL_FREE = 33,
 	REC_NOTE = 125		/* a log_note, only in Raft snapshots */
 };
 

@@ -4,6 +4,7 @@
  */
 #include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_snapshot.h"
+#include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 
 static void
@@ -54,6 +55,7 @@ kept_clear_all(struct store *s)
 }
 
 const struct store_table store_tables[] = {
+	{ virtual_clear, virtual_dump, NULL, NULL, NULL },
 	{ catalog_clear, catalog_dump, NULL, NULL, NULL },
 	{ sessions_clear, sessions_dump, session_link, NULL, NULL },
 	{ acl_clear, acl_dump, NULL, NULL, NULL },

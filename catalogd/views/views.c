@@ -189,6 +189,9 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	case VIEW_NODE:
 		v->follow = follow_new(vs, FOLLOW_NODE, v);
 		break;
+	case VIEW_VIRTUAL:
+		v->follow = follow_new(vs, FOLLOW_VIRTUAL, v);
+		break;
 	case VIEW_REVERSE:
 		v->follow = follow_new(vs, FOLLOW_NODES, v);
 		break;

@@ -20,6 +20,7 @@
 #include "common/base/duration.h"
 #include "common/response/translate_addr.h"
 #include "common/types/errors.h"
+#include "common/types/virtual.h"
 
 #define BLOCK_NS	(600 * NS_PER_S)
 #define ANSWER_MS	(660 * 1000)	/* blocking time, 1/16, some more */
@@ -166,6 +167,21 @@ follow_nodes(struct follow *f)
 }
 
 static void
+follow_virtual(struct follow *f)
+{
+	struct views		*vs = f->vs;
+	struct virtual_request	 q = {
+		.datacenter = vs->dc, .service = f->view->name,
+		.max_query_time = BLOCK_NS
+	};
+
+	QUERY_LOOP_FILL(&f->loop, &q);
+	f->call = vs->ops.call("Disco.VirtualAddresses",
+	    &virtual_request_schema, &q, ANSWER_MS, on_answer, f,
+	    vs->ops.route);
+}
+
+static void
 follow_coords(struct follow *f)
 {
 	struct views		*vs = f->vs;
@@ -214,6 +230,9 @@ follow_start(struct follow *f, uint64_t now)
 		break;
 	case FOLLOW_NODES:
 		follow_nodes(f);
+		break;
+	case FOLLOW_VIRTUAL:
+		follow_virtual(f);
 		break;
 	case FOLLOW_EXPLAIN:
 	case FOLLOW_QUERY:
@@ -383,6 +402,28 @@ take_nodes(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 }
 
 static int
+take_virtual(struct follow *f, const uint8_t *p, size_t len, size_t *n,
+    const char **why)
+{
+	struct virtual_response	 a;
+	struct msg_view		 m = { 0 };
+	struct view_entry	*e;
+
+	if (schema_decode_all(&virtual_response_schema, p, len, &a, why) == -1)
+		return -1;
+	if (a.addresses.n > 0) {
+		m.exists = true;
+		str_set(&m.service, a.addresses.item[0].service);
+		e = VEC_ADD(&m.entries);
+		str_set(&e->address, a.addresses.item[0].address);
+	}
+	*n = m.entries.n;
+	schema_clear(&virtual_response_schema, &a);
+	view_send(f->vs, f->view, f->loop.newest, &m);
+	return 0;
+}
+
+static int
 take_coords(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
 {
@@ -463,6 +504,7 @@ static int (*const take[])(struct follow *, const uint8_t *, size_t, size_t *,
     const char **) = {
 	[FOLLOW_NODE] = take_node,
 	[FOLLOW_NODES] = take_nodes,
+	[FOLLOW_VIRTUAL] = take_virtual,
 	[FOLLOW_ADDR] = take_addr,
 	[FOLLOW_EXPLAIN] = take_explain,
 	[FOLLOW_QUERY] = take_query,
@@ -570,6 +612,14 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	f->call = NULL;
 	if (status != CALL_OK && no_such_query(f, error)) {
 		query_gone(f);
+		return;
+	}
+	/* Consul's servers and those before 0.7 do not have the method. */
+	if (status != CALL_OK && kind == FOLLOW_VIRTUAL &&
+	    err_is_unimplemented(error)) {
+		query_loop_failed(&f->loop);
+		follow_next(f, 0);
+		view_send(f->vs, f->view, 0, &(struct msg_view){ 0 });
 		return;
 	}
 	if (status != CALL_OK && unread_query(f, error)) {

@@ -19,7 +19,8 @@
 #include "common/types/kv_session.h"
 
 enum follow_kind {
-	FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,		/* blocking queries */
+	/* The first four are blocking queries. */
+	FOLLOW_NODE, FOLLOW_NODES, FOLLOW_VIRTUAL, FOLLOW_ADDR,
 	FOLLOW_EXPLAIN, FOLLOW_QUERY, FOLLOW_COORDS, FOLLOW_ADDRESSES
 };
 

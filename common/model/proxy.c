@@ -304,6 +304,9 @@ proxy_merge(struct proxy_config *p, const struct defaults_response *defaults)
 	merge_upstreams(p, &defaults->upstreams);
 	if (str_empty(p->mode) && !str_empty(defaults->mode))
 		str_set(&p->mode, defaults->mode);
+	if (p->transparent_proxy.outbound_listener_port == 0)
+		p->transparent_proxy.outbound_listener_port =
+		    defaults->transparent.outbound_listener_port;
 	if (str_empty(p->mesh_gateway.mode) &&
 	    !str_empty(defaults->mesh_gateway.mode))
 		str_set(&p->mesh_gateway.mode, defaults->mesh_gateway.mode);

@@ -15,6 +15,8 @@ enum consul_change {
 	CONSUL_CENTRAL_DEFAULT,
 	/* The agent sends the servers the Interval and Timeout of checks. */
 	CONSUL_CHECK_TIMING,
+	/* The servers give the services of the mesh virtual addresses. */
+	CONSUL_VIRTUAL_ADDRESSES,
 	/* Reads have the header X-Consul-Query-Backend. */
 	CONSUL_QUERY_BACKEND,
 	/* Changing an unknown service or check of the agent gives 404. */

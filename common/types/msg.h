@@ -356,6 +356,7 @@ enum view_source {
 enum view_kind {
 	VIEW_SERVICE = 1, VIEW_NODE, VIEW_REVERSE, VIEW_QUERY,
 	VIEW_CONNECT,	/* the proxies and native instances of a service */
+	VIEW_VIRTUAL,	/* one entry, which has only the virtual address */
 	VIEW_COORDS,	/* the address and coordinate of every node */
 	VIEW_OUTSIDE	/* dnsd's own: a recursor's answer; never asked for */
 };

@@ -64,6 +64,8 @@ SCHEMA_DECLARE(defaults_upstream, DEFAULTS_UPSTREAM)
 	F(T, STRUCT, mesh_gateway, mesh_gateway, "MeshGateway", 0, NULL) \
 	F(T, STRUCT, expose, expose, "Expose", 0, NULL)			\
 	F(T, STR, , mode, "Mode", 0, NULL)				\
+	F(T, STRUCT, transparent_proxy, transparent, "TransparentProxy", \
+	    S_OPT, NULL)						\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(defaults_response, DEFAULTS_RESPONSE)
 

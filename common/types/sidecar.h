@@ -72,7 +72,9 @@ void upstream_targets_clear(struct upstream_target_vec *);
 /*
  * Name is that of a service or a prepared query.  Targets are in the order of
  * failover, and there are none until they are known.  OwnTimeout means that the
- * registration sets the timeout, so that a resolver does not.
+ * registration sets the timeout, so that a resolver does not.  For a virtual
+ * upstream, Listen is a virtual address without a port, and Name is empty until
+ * the service is known.
  */
 #define SIDECAR_UPSTREAM(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -81,6 +83,7 @@ void upstream_targets_clear(struct upstream_target_vec *);
 	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
 	F(T, BOOL, , own_timeout, "OwnTimeout", 0, NULL)		\
 	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
+	F(T, BOOL, , is_virtual, "IsVirtual", S_OPT, NULL)		\
 	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
 	F(T, LIST, upstream_target, targets, "Targets", 0, NULL)
 SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
@@ -92,6 +95,8 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
  * of a table, or 0 if access to the intentions was denied.  Revoked means that
  * the sidecar's token cannot act for the service; it then has no certificate.
  * A peer's certificate must be of one of the PeerDomains.
+ * A transparent sidecar accepts redirected connections at Outbound, and forgets
+ * a destination after IdleMs.  MeshOnly closes those to other addresses.
  */
 #define SIDECAR(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
@@ -101,6 +106,9 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
 	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
+	F(T, STR, , outbound, "Outbound", S_OPT, NULL)			\
+	F(T, UINT, , idle_ms, "IdleMs", S_OPT, NULL)			\
+	F(T, BOOL, , mesh_only, "MeshOnly", S_OPT, NULL)		\
 	F(T, STR, , cert, "Cert", 0, NULL)				\
 	F(T, STR, , key, "Key", S_SECRET|S_NOJSON, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\

@@ -539,6 +539,11 @@ KINDS = {
            "ConfigEntry.Get, ConfigEntry.List"),
     "ConfigEntry.ListAll": rows(lambda d: {"Kinds": ENTRY_KINDS}),
     "ConfigEntry.ResolveServiceConfig": needs("service:read:web", lambda d: {"Name": "web"}),
+    "Catalog.VirtualIPForService": needs("service:read:web", lambda d: {"ServiceName": "web"}),
+    "GET /v1/disco/virtual-addresses": needs("intention:read:db", tail("?source=db")),
+    "Disco.VirtualAddresses": needs("service:write:web", lambda d: {"Caller": "web"}),
+    "GET /v1/disco/virtual-calls/": rows(of(SERVICES)),
+    "Disco.VirtualCalls": rows(lambda d: {"Service": d.one(SERVICES)}),
     "PUT /v1/config": rows(lambda d: ("", d.config_entry()), weight=6),
     "DELETE /v1/config/": rows(lambda d: (d.one(ENTRY_KINDS) + "/" + d.one(SERVICES), None),
                                weight=3),
@@ -679,8 +684,7 @@ KINDS = {
            FederationState.ListMeshGateways, Internal.GatewayIntentions, Internal.ServiceGateways,
            Internal.IntentionUpstreams, Internal.IntentionUpstreamsDestination,
            Internal.PeeredUpstreams, Internal.ExportedPeeredServices,
-           Internal.ExportedServicesForPeer, Internal.ServiceTopology, Internal.CatalogOverview,
-           Catalog.VirtualIPForService"""),
+           Internal.ExportedServicesForPeer, Internal.ServiceTopology, Internal.CatalogOverview"""),
     **each(fails(), "FederationState.Apply, Internal.AssignManualServiceVIPs"),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.

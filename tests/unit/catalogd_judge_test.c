@@ -42,6 +42,7 @@ static const struct known {
 #define BY_STORE(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { name, request },
 #include "common/privsep/method.def"
+#include "common/types/virtual.h"
 };
 
 /* It has a macro of the same name as method.def. */

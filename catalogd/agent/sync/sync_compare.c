@@ -11,6 +11,7 @@
 #include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
 #include "common/types/names.h"
+#include "common/types/virtual.h"
 
 bool
 sync_service_same(const struct node_service *l, struct node_service *r)
@@ -23,7 +24,12 @@ sync_service_same(const struct node_service *l, struct node_service *r)
 		schema_clear(&proxy_config_schema, &r->proxy);
 		schema_copy(&proxy_config_schema, &r->proxy, &l->proxy);
 	}
-	return schema_equal(&node_service_schema, l, r);
+	if (schema_equal(&node_service_schema, l, r))
+		return true;
+	/* The servers add the virtual address. */
+	r->tagged_addresses.set = l->tagged_addresses.set;
+	return service_drop_virtual_tag(r) &&
+	    schema_equal(&node_service_schema, l, r);
 }
 
 /* A row without Interval and Timeout may be from a server that drops them. */

@@ -33,6 +33,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/rpc/virtual.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -853,6 +854,7 @@ on_round(void *arg)
 			srv->membership->leader_commit = st.commit;
 		}
 		level_review(srv);
+		virtual_review(srv);
 		autopilot_seed(srv);
 		if (srv->members_known)
 			leader_round(srv);

@@ -123,6 +123,7 @@ struct server {
 	struct sessions		*sessions;	/* rpc/session.c */
 	struct expiry		*expiry;	/* rpc/expiry.c */
 	struct lease_check	*lease_check;	/* rpc/lease_check.c */
+	struct seen_calls	*seen_calls;	/* rpc/virtual_calls.c */
 	struct ca_lead		*ca_lead;	/* ca/leader.c */
 	struct ca_follower	*ca_follower;	/* ca/secondary.c */
 	struct subscriptions	*subscriptions;	/* stream/subscription.c */

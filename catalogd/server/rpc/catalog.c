@@ -20,6 +20,7 @@
 #include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/sort_rtt.h"
+#include "catalogd/server/rpc/virtual.h"
 #include "common/codec/msgpack.h"
 #include "common/model/definition.h"
 #include "common/types/errors.h"
@@ -256,8 +257,10 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
 	drop_newer_fields(srv, &register_request_schema, req);
-	if (req->service != NULL)
+	if (req->service != NULL) {
 		level_claim_ports(srv, req->service);
+		virtual_claim(srv, req->service);
+	}
 	store_entry_register(entry, req);
 }
 

@@ -1,6 +1,6 @@
 /*
  * Methods of features that disco does not have: gateways, federation, peering,
- * transparent proxies and the diagrams of Consul's web UI.
+ * Envoy's lists of upstreams and the diagrams of Consul's web UI.
  * Reads get the empty result of a Consul server that does not use them, which
  * never changes.  Writes are refused.
  */
@@ -71,7 +71,8 @@ quiet_refusal(const char *method)
 		{ "FederationState.",
 		    "disco's servers do not support federation states" },
 		{ "Internal.AssignManualServiceVIPs",
-		    "disco's servers do not support virtual addresses" },
+		    "disco's servers do not support manual virtual "
+		    "addresses" },
 	};
 	size_t i;
 
@@ -163,16 +164,6 @@ internal_service_topology_read(struct server *srv, const void *req,
 	reply_schema(r, &empty_topology_schema, &a);
 }
 
-static void
-catalog_virtual_ip_read(struct server *srv, const void *req,
-    const struct query_meta *meta, struct reply *r)
-{
-	(void)srv;
-	(void)req;
-	(void)meta;
-	mp_str(&r->body, "");
-}
-
 /* ---- how each is carried out ---- */
 
 #define EMPTY_METHOD(id)						\
@@ -189,7 +180,6 @@ EMPTY_METHOD(internal_exported_services)
 EMPTY_METHOD(internal_exported_for_peer)
 EMPTY_METHOD(internal_catalog_overview)
 ANSWER_METHOD(internal_service_topology, .depends = nothing_depends)
-ANSWER_METHOD(catalog_virtual_ip)
 ANSWER_METHOD(internal_gateway_service_dump, .depends = nothing_depends)
 ANSWER_METHOD(federation_list, .depends = nothing_depends)
 ANSWER_METHOD(federation_get, .depends = nothing_depends)

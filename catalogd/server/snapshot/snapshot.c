@@ -38,6 +38,7 @@
 #include "catalogd/server/snapshot/verify.h"
 #include "catalogd/server/stream/subscription.h"
 #include "catalogd/store/store_security.h"
+#include "catalogd/store/store_virtual.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -206,6 +207,7 @@ part_install(struct server *srv, uint64_t index)
 	store_security_carry_over(store, srv->store);
 	lock_delays_restore(srv, store);
 	store_level_carry_over(store, srv->store);
+	store_virtual_carry_over(store, srv->store);
 	install(srv, store);
 	log_info("restored a snapshot with index %llu; new indexes continue "
 	    "from %llu", (unsigned long long)p->meta_index,
