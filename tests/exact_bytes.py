@@ -1,6 +1,6 @@
 """Compares what enters a TLS connection of disco with what leaves it.
 
-usage: exact_bytes.py mesh|https|outages PEM-FILE PEER...
+usage: exact_bytes.py mesh|transparent|https|outages PEM-FILE PEER...
 
 exact_bytes.sh sets up the host that this runs on.  SEED selects the data, the
 sizes, and when keys are renewed.  No verdict depends on time: a direction is
@@ -25,6 +25,8 @@ from told import told
 HANGS_S = int(os.environ.get("HANGS_S", "180"))
 SEED = os.environ.get("SEED", "1")
 APPLICATION, SIDECAR, UPSTREAM, NO_INSTANCE, PEER, HTTPS = 5432, 21000, 9191, 9192, 7000, 8501
+# For a transparent sidecar, these are the peer's virtual address and one outside the mesh.
+UPSTREAM_HOST, OUTSIDE = os.environ.get("VIRTUAL", "127.0.0.1"), ("127.0.0.2", 7001)
 # proxyd accepts this much for a side that does not read, and the kernel far less.
 STALL = 250000
 ORDERLY, RESET, CUT = "an orderly end", "a reset", "a FIN without close_notify"
@@ -143,13 +145,13 @@ def run(ends, done):
             end.on_readable()
 
 
-def dial(port):
-    return socket.create_connection(("127.0.0.1", port), HANGS_S)
+def dial(port, host="127.0.0.1"):
+    return socket.create_connection((host, port), HANGS_S)
 
 
-def accept(port, connect):
+def accept(port, connect, host="127.0.0.1"):
     """Returns connect()'s result, and the connection that it causes at the port."""
-    with socket.create_server(("127.0.0.1", port)) as listener:
+    with socket.create_server((host, port)) as listener:
         listener.settimeout(HANGS_S)
         return connect(), listener.accept()[0]
 
@@ -165,7 +167,7 @@ class Link:
             self.peer, sock = accept(APPLICATION, lambda: SecureEnd(dial(SIDECAR), tls))
             self.app = End(sock)
         else:
-            self.app, sock = accept(PEER, lambda: End(dial(UPSTREAM)))
+            self.app, sock = accept(PEER, lambda: End(dial(UPSTREAM, UPSTREAM_HOST)))
             self.peer = SecureEnd(sock, tls)
         self.ends = [self.app, self.peer]
 
@@ -228,6 +230,17 @@ class Link:
         else:
             self.write(writer)
             self.run(writer.acknowledged)
+
+
+class PlainLink(Link):
+    """A connection that a transparent sidecar passes through."""
+
+    def __init__(self, seed):
+        self.random, self.can_rekey = random.Random(seed), False
+        host, port = OUTSIDE
+        self.app, sock = accept(port, lambda: End(dial(port, host)), host)
+        self.peer = End(sock)
+        self.ends = [self.app, self.peer]
 
 
 # ---- ways in which either end can end a connection ----
@@ -329,8 +342,11 @@ def attempt(what, function, *args):
 
 
 def connection(peer, version, inbound, side, ending):
-    link = Link(peer, version, inbound,
-                f"{SEED} {peer.__name__} {version} {inbound} {side} {ending.__name__}")
+    use(Link(peer, version, inbound,
+             f"{SEED} {peer.__name__} {version} {inbound} {side} {ending.__name__}"), side, ending)
+
+
+def use(link, side, ending):
     try:
         link.exchange()
         ending(link, getattr(link, side))
@@ -345,6 +361,18 @@ def mesh(peer):
         attempt(f"{peer.__name__} as {'caller' if inbound else 'upstream'}, TLS {version}: "
                 f"the {side} {ending.__name__.replace('_', ' ')}",
                 connection, peer, version, inbound, side, ending)
+
+
+def passed_through(side, ending):
+    use(PlainLink(f"{SEED} {side} {ending.__name__}"), side, ending)
+
+
+def transparent(peer):
+    for side, ending in ENDINGS:
+        what = f"the {side} {ending.__name__.replace('_', ' ')}"
+        attempt(f"to a virtual address: {what}", connection, peer, "1.3", False, side, ending)
+        if ending in EITHER:
+            attempt(f"to another address: {what}", passed_through, side, ending)
 
 
 # ---- failures that neither end causes ----
@@ -418,4 +446,4 @@ def https(peer):
 if __name__ == "__main__":
     PEM = sys.argv[2]
     for name in sys.argv[3:]:
-        {f.__name__: f for f in (mesh, https, outages)}[sys.argv[1]](PEERS[name])
+        {f.__name__: f for f in (mesh, transparent, https, outages)}[sys.argv[1]](PEERS[name])

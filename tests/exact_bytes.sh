@@ -30,7 +30,20 @@ exact_bytes_up() {
 	done
 }
 
-exact_bytes() { # mesh|https|outages PEER...
+# Gives the service web a transparent sidecar, and exports the peer's virtual address.
+exact_bytes_transparent() {
+	check "web's sidecar is registered" register node1 '{ "Name": "web-proxy", "Kind": "connect-proxy",
+	    "Port": 21001, "Proxy": { "DestinationServiceName": "web", "Mode": "transparent",
+	    "Config": { "external": true, "handshake_timeout_ms": 180000 },
+	    "Upstreams": [ '"$(upstream peer 9193 "$PATIENT")"' ] } }'
+	transparent_sidecar node1 web-proxy.log -proxy-id web-proxy
+	eventually "it listens" listens node1 15001 || finish
+	check "the traffic is redirected" redirect_traffic node1
+	VIRTUAL=$(awaited virtual_address node1 peer)
+	export VIRTUAL
+}
+
+exact_bytes() { # mesh|transparent|https|outages PEER...
 	check "the comparison ends" compare_bytes "$@"
 	said "$T/said"
 }

@@ -9,6 +9,8 @@ pump PORT BYTES   has so many bytes echoed
 echo PORT BYTES   sends random bytes, half-closes, and verifies the echo
 hold PORT FILE    keeps a connection, and appends a line for each echo to FILE
 flood PORT        sends without reading until that blocks, and prints the count
+
+A PORT is on 127.0.0.1, unless it has the form HOST:PORT.
 """
 import contextlib
 import os
@@ -19,6 +21,11 @@ import threading
 import time
 
 HANGS_S = int(os.environ.get("HANGS_S", "180"))
+
+
+def address(port):
+    host, _, number = port.rpartition(":")
+    return host or "127.0.0.1", int(number)
 
 
 def session(conn, name):
@@ -35,7 +42,7 @@ def session(conn, name):
 
 
 def serve(port, name):
-    listener = socket.create_server(("127.0.0.1", int(port)))
+    listener = socket.create_server(address(port))
     while True:
         conn, _ = listener.accept()
         print("accepted", flush=True)
@@ -44,7 +51,7 @@ def serve(port, name):
 
 def connect(port):
     try:
-        conn = socket.create_connection(("127.0.0.1", int(port)), HANGS_S)
+        conn = socket.create_connection(address(port), HANGS_S)
     except ConnectionRefusedError:
         sys.exit("the connection was refused")
     except ConnectionResetError:
@@ -70,7 +77,7 @@ def calls(port, count):
 
 
 def reset(port):
-    listener = socket.create_server(("127.0.0.1", int(port)))
+    listener = socket.create_server(address(port))
     while True:
         conn, _ = listener.accept()
         with conn, contextlib.suppress(ConnectionError):
@@ -82,7 +89,7 @@ def reset(port):
 
 def knocks(port, count):
     for _ in range(int(count)):
-        with socket.create_connection(("127.0.0.1", int(port)), HANGS_S) as c:
+        with socket.create_connection(address(port), HANGS_S) as c:
             c.send(b"x")
             with contextlib.suppress(ConnectionResetError):
                 c.recv(1)

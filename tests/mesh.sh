@@ -41,3 +41,30 @@ was_closed() { grep -q closed "$HELD"; }
 still_open() {
 	awaited held_beyond $(($(grep -c open "$HELD") + 1)) && no_match closed "$HELD"
 }
+
+# The user that a transparent sidecar runs as.
+PROXY_UID=101
+# redirect_traffic NODE [PORT]: sends the host's outbound TCP connections to a transparent
+# sidecar, except for those to loopback and to the servers' ports.
+redirect_traffic() {
+	local rule
+	while read -r rule; do
+		# shellcheck disable=SC2086
+		on "$1" iptables -t nat -A OUTPUT -p tcp $rule || return
+	done <<-RULES
+		-m owner --uid-owner $PROXY_UID -j RETURN
+		-d 127.0.0.1 -j RETURN
+		--dport 8300:8302 -j RETURN
+		-j REDIRECT --to-ports ${2:-15001}
+	RULES
+}
+# transparent_sidecar NODE LOG OPTION...: runs "connect proxy" as that user.  The test's
+# hosts have no default route, so this adds one for the virtual addresses.
+transparent_sidecar() {
+	on "$1" ip route replace 240.0.0.0/4 dev lo src "$(ip_of "$1")"
+	run_on "$1" "$2" setpriv --reuid $PROXY_UID --regid $PROXY_UID --clear-groups \
+	    --inh-caps +dac_read_search --ambient-caps +dac_read_search \
+	    "$BIN/discoctl" connect proxy "${@:3}"
+}
+# virtual_address NODE SERVICE: prints it, and fails if there is none.
+virtual_address() { digq "$1" "$2.virtual.consul" +short | grep '^240\.'; }

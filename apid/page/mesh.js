@@ -16,6 +16,7 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
  * @typedef {{ Upstream: string, Datacenter: string, Attempts: number, Failures: number, Failing: boolean,
  *     Empty: boolean, LastError: string }} Path
  * @typedef {{ ID: string, Service: string, Denied: number, Problems: string[], Paths: Path[] }} Sidecar
+ * @typedef {{ Source: string, Destination: string }} Call
  * @typedef {{ intentions: Intention[], byDefault: boolean }} Rules
  */
 
@@ -26,6 +27,7 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
  * @property {boolean} [query] The upstream is a prepared query.
  * @property {string} [target] A resolver redirects the upstream to this service.
  * @property {boolean} [undeclared] Only an intention names this caller.
+ * @property {boolean} [seen] A transparent sidecar has reported the connection.
  * @property {boolean} [allowed] Missing if it is not known.
  * @property {Intention} [intention] Missing if the default policy decides.
  * @property {string} [misspelt] The source of an allow that differs only in letter case.
@@ -39,6 +41,7 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
  * @property {AbortSignal} signal
  * @property {string} datacenter The one that the view shows.
  * @property {Sidecar[]} sidecars Those that this agent's proxyd serves.
+ * @property {Call[]} calls Those to and from the service that transparent sidecars have reported.
  */
 
 /** @typedef {{ callers: Connection[], upstreams: Connection[], sidecars: Sidecar[] }} Mesh */
@@ -129,13 +132,15 @@ async function readCallers(c, name) {
 
 /** @param {Context} c @param {string} name @returns {Promise<Connection[]>} */
 async function callersOf(c, name) {
-	const declared = new Set(await readCallers(c, name));
+	const seen = c.calls.filter(x => same(x.Destination, name)).map(x => x.Source);
+	const declared = new Set([...await readCallers(c, name), ...seen]);
 	const rules = await readRules(c.signal, name, chosen()).catch(unknown);
 	const named = "error" in rules ? [] : rules.intentions.map(x => x.SourceName);
 
 	return [...new Set([...declared, ...named, "*"])].map(source => ({
 		name: source,
 		undeclared: source !== "*" && !declared.has(source),
+		seen: seen.includes(source),
 		paths: pathsOf(c, source, name, ""),
 		..."error" in rules ? rules : decide(rules, source),
 	}));
@@ -184,7 +189,9 @@ async function readUpstream(c, source, upstream) {
 export async function readMesh(signal, name, proxies) {
 	/** @type {Sidecar[]} */
 	const sidecars = isHome() ? await get(path("disco", "sidecars"), { signal }) ?? [] : [];
-	const c = { signal, datacenter: proxies[0].Node.Datacenter, sidecars };
+	/** @type {Call[]} Older servers lack the route. */
+	const calls = await get(path("disco", "virtual-calls", name), { signal }).catch(() => null) ?? [];
+	const c = { signal, datacenter: proxies[0].Node.Datacenter, sidecars, calls };
 	const declared = new Map(proxies.flatMap(p => p.Service.Proxy?.Upstreams ?? []).map(u =>
 		[JSON.stringify([u.DestinationName.toLowerCase(), foreign(c, u.Datacenter), u.DestinationType === "prepared_query"]), u]));
 	/* An allow applies only to the spelling that the certificate has. */
@@ -193,5 +200,8 @@ export async function readMesh(signal, name, proxies) {
 
 	for (const upstream of declared.values())
 		upstreams.push(await readUpstream(c, source, upstream));
+	for (const { Source, Destination } of calls)
+		if (same(Source, name) && !declared.has(JSON.stringify([Destination.toLowerCase(), "", false])))
+			upstreams.push({ ...await readUpstream(c, source, { DestinationName: Destination }), seen: true });
 	return { callers: await callersOf(c, name), upstreams, sidecars: sidecars.filter(s => same(s.Service, name)) };
 }

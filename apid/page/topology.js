@@ -69,6 +69,7 @@ function box(c) {
 		c.target ? remark("A resolver redirects it to " + c.target + ".") : null,
 		remark(decision(c)),
 		c.misspelt ? remark("The intention for " + c.misspelt + " does not apply, because an allow needs the same letter case.") : null,
+		c.seen ? remark("A transparent sidecar has called the virtual address.") : null,
 		c.undeclared ? remark("No upstream to this service was found.") : null,
 		c.empty ? fault("No healthy instance with a sidecar was found.") : c.paths.map(p => observation(p, c.allowed))));
 }

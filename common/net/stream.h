@@ -138,5 +138,7 @@ void stream_set_ops(struct stream *, const struct stream_ops *, void *arg);
 /* Frees it and gives its socket away: neither layer nor bytes are in it. */
 int stream_detach(struct stream *);
 const struct sockaddr_storage *stream_peer(const struct stream *);
+/* Returns the port of this end, or 0 if it has none. */
+uint16_t stream_local_port(const struct stream *);
 
 #endif

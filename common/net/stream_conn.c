@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/net/stream_int.h"
 #include "common/base/util.h"
@@ -418,4 +419,14 @@ stream_detach(struct stream *s)
 	s->fd = -1;
 	stream_free(s);
 	return fd;
+}
+
+uint16_t
+stream_local_port(const struct stream *s)
+{
+	struct sockaddr_storage	local;
+	socklen_t		len = sizeof(local);
+
+	return getsockname(s->fd, (struct sockaddr *)&local, &len) == 0 ?
+	    addr_port(&local) : 0;
 }

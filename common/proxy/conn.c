@@ -92,6 +92,7 @@ engine_conn_free(struct engine_conn *conn)
 	struct engine_sidecar *sidecar = conn->sidecar;
 
 	handshake_cancel(&conn->attempt);
+	ev_timer_free(conn->wait_timer);
 	engine_end_dial(conn);
 	limit_release(&conn->share);
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);

@@ -14,6 +14,7 @@
 #include "common/schema/walk.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
+#include "common/types/virtual.h"
 
 #define LOOPBACK	"127.0.0.1"
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
@@ -197,6 +198,24 @@ describe_inbound(const struct node_service *service, const struct json *config,
 		    "bind_address");
 }
 
+/* A transparent sidecar can reach an upstream without a listener. */
+static bool
+has_listener(const struct json *upstream)
+{
+	return number_of(upstream, "LocalBindPort", 0) != 0 ||
+	    *json_text(upstream, "LocalBindSocketPath") != '\0';
+}
+
+static bool
+is_taken(const struct sidecar *sidecar, const char *address)
+{
+	for (size_t i = 0; i < sidecar->upstreams.n; i++)
+		if (str_equal(sidecar->upstreams.item[i].listen, address))
+			return true;
+	return str_equal(sidecar->listen, address) ||
+	    str_equal(sidecar->target, address);
+}
+
 bool
 service_is_from_nomad(const struct node_service *service)
 {
@@ -249,9 +268,34 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	describe_inbound(service, config, any_address, sidecar, problems);
 	for (upstream = list != NULL ? list->child : NULL; upstream != NULL;
 	    upstream = upstream->next)
-		add_upstream(upstream, sidecar, problems);
+		if (!service_is_transparent(service) || has_listener(upstream))
+			add_upstream(upstream, sidecar, problems);
 	json_free(config);
 	json_free(list);
+}
+
+void
+sidecar_describe_transparent(const struct node_service *service,
+    struct sidecar *sidecar, struct strs *problems)
+{
+	int64_t		 port;
+	struct json	*config;
+
+	if (!service_is_transparent(service))
+		return;
+	port = service->proxy.transparent_proxy.outbound_listener_port;
+	sidecar->outbound = literal_address(LOOPBACK,
+	    port != 0 ? port : SIDECAR_OUTBOUND_PORT);
+	if (sidecar->outbound == NULL || is_taken(sidecar, sidecar->outbound)) {
+		str_set(&sidecar->outbound, NULL);
+		add_problem(problems, "the mode", "transparent", "its "
+		    "outbound_listener_port is invalid, or is another port of "
+		    "the sidecar");
+	}
+	config = any_to_tree(&service->proxy.config);
+	sidecar->idle_ms = timeout_of(config, "idle_destination_ms",
+	    SIDECAR_IDLE_MS);
+	json_free(config);
 }
 
 /* ---- targets ---- */

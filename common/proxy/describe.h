@@ -12,6 +12,8 @@
 #define SIDECAR_HANDSHAKE_MS	10000
 #define SIDECAR_TARGET_MS	5000
 #define SIDECAR_UPSTREAM_MS	10000
+#define SIDECAR_IDLE_MS		600000
+#define SIDECAR_OUTBOUND_PORT	15001
 
 /* Returns true if the service has an ID of the form that Nomad uses. */
 bool service_is_from_nomad(const struct node_service *);
@@ -34,6 +36,12 @@ const char *sidecar_any_address(const char *advertised);
  */
 void sidecar_describe(const struct node_service *, const char *any_address,
     struct sidecar *, struct strs *problems);
+/*
+ * Adds the settings of the transparent mode, if the registration has it.  This
+ * is only for a proxy that has a network of its own.
+ */
+void sidecar_describe_transparent(const struct node_service *, struct sidecar *,
+    struct strs *problems);
 
 /*
  * Fills in the targets that a discovery chain gives an upstream, in the order

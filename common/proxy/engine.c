@@ -77,6 +77,21 @@ engine_is_upstream(const struct engine *engine,
 	return false;
 }
 
+static bool
+is_for_redirected(const struct engine_listener *listener)
+{
+	return listener->upstream == NULL &&
+	    str_equal(listener->address, listener->sidecar->state.outbound);
+}
+
+/* The connections of a virtual upstream arrive at the outbound listener. */
+static bool
+needs_socket(const struct engine_listener *listener)
+{
+	return listener->fd == -1 &&
+	    (listener->upstream == NULL || !listener->upstream->is_virtual);
+}
+
 static void
 on_accept(int fd, const struct sockaddr_storage *from, void *arg)
 {
@@ -84,6 +99,8 @@ on_accept(int fd, const struct sockaddr_storage *from, void *arg)
 
 	if (listener->upstream != NULL)
 		engine_outbound(listener, fd);
+	else if (is_for_redirected(listener))
+		engine_redirected(listener->sidecar, fd, from);
 	else
 		engine_inbound(listener->sidecar, fd, from);
 }
@@ -152,6 +169,8 @@ update_listeners(struct engine_sidecar *sidecar)
 	TAILQ_CONCAT(&old, &sidecar->listeners, entry);
 	if (sidecar->keys != NULL && sidecar->intentions != NULL)
 		add_listener(sidecar, &old, state->listen, NULL, NULL);
+	if (sidecar->keys != NULL)
+		add_listener(sidecar, &old, state->outbound, NULL, NULL);
 	for (i = 0; sidecar->keys != NULL && i < state->upstreams.n; i++) {
 		upstream = &state->upstreams.item[i];
 		if (sidecar->tables[i].n > 0)
@@ -170,7 +189,7 @@ on_bind_timer(void *arg)
 
 	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
-			if (listener->fd != -1)
+			if (!needs_socket(listener))
 				continue;
 			ev_timer_set(engine->bind_timer, BIND_RETRY_MS);
 			if (listener->requested)
@@ -320,6 +339,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		update_keys(sidecar, &old);
 	update_listeners(sidecar);
 	engine_reauthorize(sidecar);
+	engine_review_redirected(sidecar);
 	schema_clear(&sidecar_schema, &old);
 }
 
@@ -385,7 +405,9 @@ open_listener(struct engine_listener *listener)
 	    listener);
 	log_owned(LOG_ACCEPTED, state->service, ev_now(engine->ev), LOG_L_INFO,
 	    "%s: listening on %s for %s %s", state->id, listener->address,
-	    listener->upstream != NULL ? "the upstream" : "callers of",
+	    listener->upstream != NULL ? "the upstream" :
+	    is_for_redirected(listener) ? "redirected connections of" :
+	    "callers of",
 	    listener->upstream != NULL ? listener->upstream->name :
 	    state->service);
 }
@@ -476,6 +498,12 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->bind = bind;
 	engine->arg = arg;
 	return engine;
+}
+
+void
+engine_on_demand(struct engine *engine, engine_demand_fn *demand)
+{
+	engine->demand = demand;
 }
 
 void

@@ -20,9 +20,18 @@ struct engine;
  */
 typedef void engine_bind_fn(const char *id, const char *address, void *arg);
 
+/*
+ * Reports each connection of a transparent sidecar to a virtual address.  The
+ * connection waits until the sidecar's state has a usable upstream for it.  It
+ * is closed by a state that has none at all.
+ */
+typedef void engine_demand_fn(const char *id, const char *address, void *arg);
+
 /* A connection has two descriptors. */
 struct engine *engine_new(struct ev *, size_t max_conns, engine_bind_fn *,
     void *arg);
+/* The function gets the argument of engine_new(). */
+void engine_on_demand(struct engine *, engine_demand_fn *);
 /* Closes all sockets.  Accepts NULL. */
 void engine_free(struct engine *);
 

@@ -6,6 +6,7 @@
  *	conn.c		the limit on connections, and their common steps
  *	inbound.c	from a caller's proxy to the local application
  *	outbound.c	from the local application to an upstream
+ *	redirect.c	the same for a transparent sidecar
  *	path.c		whether those connections arrive
  */
 #ifndef COMMON_PROXY_ENGINE_INT_H
@@ -55,6 +56,11 @@ struct engine_conn {
 	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
 	bool			 connected;	/* the current attempt is */
+	uint16_t		 source_port;	/* of net, if it is transparent */
+
+	/* Redirected */
+	struct ev_timer		*wait_timer;	/* runs until it has an upstream */
+	bool			 passes;	/* to an address outside the mesh */
 };
 TAILQ_HEAD(engine_conn_list, engine_conn);
 
@@ -127,6 +133,7 @@ struct engine {
 	struct rng		 rng;
 	struct ev_timer		*bind_timer, *path_timer;
 	engine_bind_fn		*bind;
+	engine_demand_fn	*demand;	/* or NULL */
 	void			*arg;
 };
 
@@ -185,6 +192,13 @@ size_t engine_conn_hold(struct stream *, const uint8_t *, size_t, void *);
 void engine_inbound(struct engine_sidecar *, int fd,
     const struct sockaddr_storage *);
 void engine_outbound(struct engine_listener *, int fd);
+void engine_redirected(struct engine_sidecar *, int fd,
+    const struct sockaddr_storage *);
+/* The two halves of engine_outbound().  The first returns NULL at the limit. */
+struct engine_conn *engine_outbound_accept(struct engine_sidecar *, int fd);
+void engine_outbound_start(struct engine_conn *, struct engine_listener *);
+/* Applies the sidecar's state to its redirected connections. */
+void engine_review_redirected(struct engine_sidecar *);
 /* Ends an outbound attempt, if there is one, and lets the next one begin. */
 void engine_end_dial(struct engine_conn *);
 /* Closes the inbound connections that the sidecar's state denies. */

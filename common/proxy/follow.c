@@ -35,6 +35,9 @@ follower_add_feed(struct follower *f, enum feed_kind kind,
 		feed->request.target = target;
 		feed->request.filter = subset_filters_ref(&f->group->filters,
 		    target);
+	} else if (kind == FEED_ADDRESS) {
+		feed->request.name = upstream->listen;
+		feed->request.caller = NULL;	/* until there is a call */
 	} else if (upstream != NULL) {
 		feed->request.name = str_or(upstream->name, "");
 		feed->request.datacenter = str_or(upstream->datacenter, "");
@@ -179,6 +182,7 @@ follower_new(struct followers *group, const struct sidecar *settings,
 		follower_add_feed(f, FEED_INTENTIONS, NULL, NULL);
 	for (i = 0; i < f->state.upstreams.n; i++)
 		add_upstream(f, &f->state.upstreams.item[i]);
+	destinations_start(f);
 	return f;
 }
 
@@ -202,6 +206,7 @@ follower_replace(struct followers *group, struct follower *former,
 		follower_mark_lost(f);
 	else if (str_equal(former->state.service, settings->service))
 		f->allowed = former->allowed;
+	destinations_inherit(f, former);
 	follower_free(former);
 	return f;
 }
@@ -215,6 +220,7 @@ follower_free(struct follower *f)
 		return;
 	if (f->lost_table)
 		follower_report(f);
+	destinations_stop(f);
 	TAILQ_FOREACH_SAFE(feed, &f->feeds, entry, next)
 		follower_remove_feed(f, feed);
 	leave_group(f);

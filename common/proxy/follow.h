@@ -24,6 +24,7 @@
 #include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/sidecar.h"
+#include "common/types/virtual.h"
 
 enum feed_kind {
 	FEED_ROOTS,
@@ -31,7 +32,10 @@ enum feed_kind {
 	FEED_INTENTIONS,	/* those that match it as their destination */
 	FEED_CHAIN,		/* the discovery chain of one, for TCP */
 	FEED_SERVICE,		/* the proxies and native instances of one */
-	FEED_QUERY		/* the same of a prepared query; never blocks */
+	FEED_QUERY,		/* the same of a prepared query; never blocks */
+	/* Only a transparent sidecar has these. */
+	FEED_POLICY,		/* the mesh entry, and what a service may call */
+	FEED_ADDRESS		/* the owner of a virtual address; never blocks */
 };
 
 struct feed;
@@ -114,6 +118,12 @@ void follower_free(struct follower *);
  * denied requests are not repeated meanwhile.
  */
 void follower_set_allowed(struct follower *, bool allowed);
+/*
+ * Records a connection of a transparent sidecar to a virtual address.  A later
+ * state has an upstream for it, and loses that if no service has the address.
+ * The follower may be NULL.  No callback except cancel() runs from within.
+ */
+void follower_use(struct follower *, const char *address);
 /* Returns the state if changed() has been called, and else NULL. */
 const struct sidecar *follower_state(const struct follower *);
 /* Adds a sentence for each feed that is failing. */
@@ -133,6 +143,7 @@ void feed_chain(struct feed *, const struct chain_response *);
 /* service is the name that a prepared query resolved to, or NULL. */
 void feed_instances(struct feed *, uint64_t index, const char *service,
     const struct check_service_node_vec *);
+void feed_virtual(struct feed *, const struct virtual_response *);
 void feed_failed(struct feed *, const char *error);
 /* Returns a number for a new table, which is unique in the feed's group. */
 uint64_t feed_table_number(struct feed *);

@@ -23,7 +23,9 @@ static const struct query_pace paces[] = {
 	[FEED_INTENTIONS] = PACE(100, true),	/* a former leader can lag */
 	[FEED_CHAIN] = PACE(100, true),
 	[FEED_SERVICE] = PACE(100, true),
-	[FEED_QUERY] = PACE(5000, true)
+	[FEED_QUERY] = PACE(5000, true),
+	[FEED_POLICY] = PACE(100, true),
+	[FEED_ADDRESS] = PACE(60000, true)
 };
 
 static const char *const subjects[] = {
@@ -32,7 +34,9 @@ static const char *const subjects[] = {
 	[FEED_INTENTIONS] = "the intentions of",
 	[FEED_CHAIN] = "the discovery chain of",
 	[FEED_SERVICE] = "the instances of",
-	[FEED_QUERY] = "the result of the prepared query"
+	[FEED_QUERY] = "the result of the prepared query",
+	[FEED_POLICY] = "the mesh entry and the destinations of",
+	[FEED_ADDRESS] = "the service with the virtual address"
 };
 
 const struct feed *
@@ -73,11 +77,15 @@ on_due(void *arg)
 	if (feed->denied && !has_allowed_user(feed))
 		return;
 	query_loop_begin(&feed->loop);
-	request->index = request->kind != FEED_QUERY ? feed->loop.index : 0;
+	request->index = request->kind == FEED_QUERY ||
+	    request->kind == FEED_ADDRESS ? 0 : feed->loop.index;
 	request->history_id = feed->loop.history_id;
 	request->wait_ms = query_loop_wait_ms(&feed->loop);
 	request->allow_stale = query_loop_stale(&feed->loop);
 	request->consistent = feed->loop.consistent;
+	/* Only the leader keeps the reports of calls. */
+	if (request->kind == FEED_ADDRESS && request->caller != NULL)
+		request->allow_stale = false;
 	if (request->kind == FEED_INTENTIONS) {
 		request->allow_stale = false;
 		request->consistent |= feed->loop.newest == 0;
@@ -269,6 +277,13 @@ feed_instances(struct feed *feed, uint64_t index, const char *service,
 	sidecar_instances_clear(&all);
 }
 
+void
+feed_virtual(struct feed *feed, const struct virtual_response *response)
+{
+	if (feed_accept(feed, response->index, response->history_id))
+		destinations_result(feed, response);
+}
+
 uint64_t
 feed_table_number(struct feed *feed)
 {
@@ -371,6 +386,9 @@ feed_failed(struct feed *feed, const char *error)
 	}
 	if (feed->request.kind == FEED_CHAIN)
 		chain_failed(feed, error);
+	else if (feed->request.kind == FEED_POLICY ||
+	    feed->request.kind == FEED_ADDRESS)
+		destinations_failed(feed);
 	else if (feed->request.kind != FEED_ROOTS &&	/* they are public */
 	    (err_is_denial(error) || err_is_query_not_found(error)))
 		drop_result(feed, error);

@@ -79,8 +79,9 @@ struct follower {
 	struct sidecar		 reported;	/* the last one for changed() */
 	char			*token;
 	struct fair_item	 turn;		/* for changed() */
-	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
+	TAILQ_HEAD(feed_list, feed) feeds;	/* all but the roots */
 	struct source		*intentions;	/* NULL: it does not listen */
+	struct destinations	*destinations;	/* NULL: not transparent */
 	bool			 allowed;
 	bool			 lost_table;	/* and has not reported it */
 };
@@ -153,5 +154,20 @@ void feed_on_resolved(void *arg);
 void source_resolve(struct source *source, const struct chain *chain);
 /* Leaves one target, which has no service and no instances. */
 void source_deny(struct source *source);
+
+/* ---- follow_virtual.c ---- */
+
+/* These do nothing unless the sidecar is transparent. */
+void destinations_start(struct follower *);
+void destinations_inherit(struct follower *, const struct follower *former);
+void destinations_stop(struct follower *);
+/* These take the outcome of a FEED_POLICY or a FEED_ADDRESS. */
+void destinations_result(struct feed *, const struct virtual_response *);
+void destinations_failed(struct feed *);
+/*
+ * Adds the virtual upstreams to a shallow copy of the follower's state.  The
+ * caller frees the array of upstreams, but not its contents.
+ */
+void destinations_describe(const struct follower *, struct sidecar *);
 
 #endif

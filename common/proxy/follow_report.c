@@ -1,6 +1,8 @@
 /*
  * Reports the changes of followers to their owner, in turns; see follow_int.h.
  */
+#include <stdlib.h>
+
 #include "common/base/util.h"
 #include "common/proxy/follow_int.h"
 
@@ -80,11 +82,13 @@ follower_report(struct follower *f)
 	state.intention_table = table_of(f);
 	state.trust_domain = f->group->trust_domain;
 	state.peer_domains = f->group->peer_domains;
-	if (schema_equal(&sidecar_schema, &state, &f->reported))
-		return;
-	schema_clear(&sidecar_schema, &f->reported);
-	schema_copy(&sidecar_schema, &f->reported, &state);
-	f->group->ops.changed(&f->reported, f->group->arg);
+	destinations_describe(f, &state);
+	if (!schema_equal(&sidecar_schema, &state, &f->reported)) {
+		schema_clear(&sidecar_schema, &f->reported);
+		schema_copy(&sidecar_schema, &f->reported, &state);
+		f->group->ops.changed(&f->reported, f->group->arg);
+	}
+	free(state.upstreams.item);
 }
 
 /* New intentions go with the next turn of any sidecar of their service. */

@@ -241,6 +241,8 @@ connect_instance(struct engine_conn *conn, const struct sockaddr_storage *to)
 	}
 	conn->net = stream_connect(engine->ev, (const struct sockaddr *)to,
 	    addr_len(to), NULL, 0, (unsigned)conn->timeout_ms, &ops, conn);
+	if (!str_empty(conn->sidecar->state.outbound))
+		conn->source_port = stream_local_port(conn->net);
 }
 
 /* The attempt has either been given a slot or timed out. */
@@ -359,26 +361,41 @@ on_application_closed(struct stream *stream, const char *why, void *arg)
 	engine_conn_free(arg);
 }
 
-void
-engine_outbound(struct engine_listener *listener, int fd)
+struct engine_conn *
+engine_outbound_accept(struct engine_sidecar *sidecar, int fd)
 {
 	static const struct stream_ops	 ops = {
 		.data = engine_conn_hold, .closed = on_application_closed
 	};
-	struct engine_sidecar		*sidecar = listener->sidecar;
 	struct engine_conn		*conn;
 
 	if ((conn = engine_conn_new(sidecar, fd)) == NULL)
-		return;
-	conn->listen = xstrdup(listener->address);
+		return NULL;
 	conn->local = stream_new(sidecar->engine->ev, fd, &ops, conn);
 	stream_reset_on_close(conn->local, true);
 	stream_pause(conn->local);
+	return conn;
+}
+
+void
+engine_outbound_start(struct engine_conn *conn,
+    struct engine_listener *listener)
+{
+	str_set(&conn->listen, listener->address);
 	if (!engine_conn_admit(conn, listener->upstream->name))
 		return;
 	conn->attempt = (struct handshake){
 		.owner = fair_queue_id(conn->share.owner),
 		.rank = HANDSHAKE_NEW, .step = on_turn, .arg = conn
 	};
-	handshake_wait(sidecar->engine->queue, &conn->attempt);
+	handshake_wait(conn->sidecar->engine->queue, &conn->attempt);
+}
+
+void
+engine_outbound(struct engine_listener *listener, int fd)
+{
+	struct engine_conn *conn = engine_outbound_accept(listener->sidecar, fd);
+
+	if (conn != NULL)
+		engine_outbound_start(conn, listener);
 }

@@ -61,7 +61,7 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "HTTP routing", "Routes and splits have no effect.",
 	    { "entry:service-router", "entry:service-splitter",
 	    "entry:http-route", "entry:tcp-route" }, NULL, NULL },
-	{ "Transparent proxies", "They get no upstreams.",
+	{ "Transparent proxies", "They need disco's proxy instead of Envoy.",
 	    { "mode:transparent" }, NULL, NULL },
 	{ "Sidecars, if Envoy runs them", "Envoy gets no configuration.",
 	    { "service:connect-proxy" }, sidecar_advice, NULL },

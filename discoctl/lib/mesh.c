@@ -64,7 +64,9 @@ path_of(const struct feed_request *request)
 		[FEED_CHAIN] = {
 		    "/v1/discovery-chain/", "?override-protocol=tcp" },
 		[FEED_SERVICE] = { "/v1/health/connect/", "" },
-		[FEED_QUERY] = { "/v1/query/", "/execute?connect=true" }
+		[FEED_QUERY] = { "/v1/query/", "/execute?connect=true" },
+		[FEED_POLICY] = { VIRTUAL_PATH "?source=", "" },
+		[FEED_ADDRESS] = { VIRTUAL_PATH "?address=", "" }
 	};
 	char	*name, *path, index[24];
 
@@ -77,6 +79,8 @@ path_of(const struct feed_request *request)
 		    "dc", request->datacenter);
 	if (request->target != NULL && !str_empty(request->target->filter))
 		add_param(&path, "filter", request->target->filter);
+	if (request->kind == FEED_ADDRESS && !str_empty(request->caller))
+		add_param(&path, "caller", request->caller);
 	if (request->allow_stale && request->kind != FEED_LEAF)
 		add_param(&path, "stale", "");
 	if (request->consistent)
@@ -109,6 +113,10 @@ decode(const struct feed_request *request, const struct json *json,
 	case FEED_SERVICE:
 		return decode_list(&check_service_node_schema, json,
 		    &result->instances.nodes);
+	case FEED_POLICY:
+	case FEED_ADDRESS:
+		return mesh_decode(&virtual_response_schema, json,
+		    &result->virtuals);
 	case FEED_QUERY:
 		break;
 	}
@@ -192,5 +200,6 @@ mesh_result_clear(struct mesh_result *result)
 	schema_clear(&indexed_intentions_schema, &result->intentions);
 	schema_clear(&chain_response_schema, &result->chain);
 	schema_clear(&query_execute_response_schema, &result->instances);
+	schema_clear(&virtual_response_schema, &result->virtuals);
 	memset(result, 0, sizeof(*result));
 }

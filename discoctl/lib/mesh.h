@@ -9,6 +9,8 @@
 #include "common/types/kv_session.h"
 #include "discoctl/lib/ctl.h"
 
+#define VIRTUAL_PATH	"/v1/disco/virtual-addresses"
+
 /* Only the member for the kind of the request is filled in. */
 struct mesh_result {
 	char				*error;		/* NULL: success */
@@ -19,6 +21,7 @@ struct mesh_result {
 	bool				 default_allow;
 	struct chain_response		 chain;
 	struct query_execute_response	 instances;
+	struct virtual_response		 virtuals;
 };
 
 /*

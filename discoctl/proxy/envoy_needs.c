@@ -1,8 +1,6 @@
 /*
  * The settings of a sidecar that only Envoy can honor; see envoy_needs.h.
  */
-#include <string.h>
-
 #include "common/base/util.h"
 #include "common/schema/walk.h"
 #include "discoctl/proxy/envoy_needs.h"
@@ -51,8 +49,6 @@ exposes_paths(const struct expose *expose)
 const char *
 envoy_needed_for(const struct proxy_config *proxy)
 {
-	if (strcmp(str_or(proxy->mode, ""), "transparent") == 0)
-		return "the transparent mode";
 	if (exposes_paths(&proxy->expose))
 		return "expose";
 	if (proxy->envoy_extensions.n > 0)

@@ -37,7 +37,7 @@ struct proxy {
 struct fetch {
 	struct feed		*feed;		/* NULL: it was cancelled */
 	struct feed_request	 request;
-	char			*name, *datacenter;	/* of the request */
+	char			*name, *datacenter, *caller;	/* its own */
 	struct upstream_target	 target;	/* has only its filter */
 	struct mesh_result	 result;
 };
@@ -54,6 +54,7 @@ static void
 deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 {
 	r->roots.index = r->intentions.index = r->chain.index = r->index;
+	r->virtuals.index = r->index;
 	if (r->error != NULL)
 		feed_failed(feed, r->error);
 	else if (kind == FEED_ROOTS)
@@ -64,6 +65,8 @@ deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 		feed_intentions(feed, &r->intentions, r->default_allow);
 	else if (kind == FEED_CHAIN)
 		feed_chain(feed, &r->chain);
+	else if (kind == FEED_POLICY || kind == FEED_ADDRESS)
+		feed_virtual(feed, &r->virtuals);
 	else
 		feed_instances(feed, r->index, r->instances.service,
 		    &r->instances.nodes);
@@ -79,6 +82,7 @@ fetch_done(void *arg)
 	mesh_result_clear(&f->result);
 	free(f->name);
 	free(f->datacenter);
+	free(f->caller);
 	free(f->target.filter);
 	free(f);
 }
@@ -94,6 +98,8 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 	f->request.token = NULL;	/* struct ctl has it */
 	f->request.name = f->name = xstrdup(request->name);
 	f->request.datacenter = f->datacenter = xstrdup(request->datacenter);
+	str_set(&f->caller, request->caller);
+	f->request.caller = f->caller;
 	f->request.target = &f->target;
 	str_set(&f->target.filter, request->filter);
 	f->request.filter = f->target.filter;
@@ -143,6 +149,15 @@ on_bind(const char *id, const char *text, void *arg)
 		engine_bind_failed(p->engine, id, text, strerror(errno));
 }
 
+static void
+on_demand(const char *id, const char *address, void *arg)
+{
+	struct proxy *p = arg;
+
+	(void)id;
+	follower_use(p->follower, address);
+}
+
 /* A later change, such as one of proxy-defaults, must not stop the proxy. */
 static void
 refuse_envoy_needs(struct proxy *p, const struct node_service *service)
@@ -169,9 +184,10 @@ on_registration(const struct node_service *service, void *arg)
 	if (service != NULL && p->for_envoy)
 		refuse_envoy_needs(p, service);
 	memset(&p->settings, 0, sizeof(p->settings));
-	if (service != NULL)
+	if (service != NULL) {
 		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
-	else {
+		sidecar_describe_transparent(service, &p->settings, &problems);
+	} else {
 		follower_free(p->follower);
 		p->follower = NULL;
 		engine_retain(p->engine, &none);
@@ -238,6 +254,7 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	start_followers(&p, c);
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
+	engine_on_demand(p.engine, on_demand);
 	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);
 	(void)ev_signal_new(p.ev, SIGTERM, on_signal, p.ev);
 	if (origin == PROXY_FROM_AGENT || origin == PROXY_FOR_ENVOY)

@@ -22,6 +22,7 @@
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
+#include "discoctl/why/virtual.h"
 
 #define ID_PREFIX_MIN	8	/* a shorter bare name is not taken for an ID */
 #define SHOWN_MAX	10	/* instances without fault, in words */
@@ -491,7 +492,10 @@ diagnose(struct asking *a, const char *name, struct why *w)
 	for (waited = 0;; waited++) {
 		if (find_out(a, name) == -1)
 			return -1;
-		why_judge(&a->f, w);
+		if (why_is_virtual(a->ans[VERDICT].json))
+			why_virtual(a->ctl, name, a->ans[VERDICT].json, w);
+		else
+			why_judge(&a->f, w);
 		if (!w->unsettled || waited == SETTLE_S) {
 			try_from_here(a, w);
 			return 0;
@@ -509,6 +513,8 @@ name_service(struct asking *a, const char *text)
 {
 	why_name_init(&a->name, text, strchr(text, '.') != NULL ?
 	    ask_verdict(a, "name", text) : NULL);
+	if (why_is_virtual(a->ans[VERDICT].json))
+		str_set(&a->name.name, text_of(a->ans[VERDICT].json, "Name"));
 }
 
 static void

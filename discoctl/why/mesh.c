@@ -36,6 +36,7 @@ struct diagnosis {
 	char		*sidecar;	/* the ID of the one that has it */
 	struct strs	 others;	/* the source's other upstreams */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
+	bool		 transparent;	/* one on this node is */
 	bool		 has_upstream;	/* to the destination */
 	bool		 sees_none;	/* the token sees no instance */
 	bool		 not_listening;	/* on the upstream's address */
@@ -250,11 +251,11 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 			check_sidecar(d, &status);
 		schema_clear(&sidecar_status_schema, &status);
 	}
-	if (!d->has_source && !d->tried)
+	if (!d->has_source && !d->tried && !d->transparent)
 		note(d, REMARK, "proxyd serves no sidecar of %s on this node "
 		    "that your token can read, so its certificate and upstreams "
 		    "were not checked.", d->source);
-	else if (d->has_source && !d->has_upstream)
+	else if (d->has_source && !d->has_upstream && !d->transparent)
 		note_no_upstream(d);
 	answer_free(&answer);
 	free(error);
@@ -422,7 +423,7 @@ conclude(struct diagnosis *d)
 	d->why->status = WHY_ANSWERED;
 	xasprintf(&d->why->verdict, "%s is allowed to connect to %s, which has "
 	    "an instance that passes its checks.", d->source, d->destination);
-	if (!d->tried)
+	if (!d->tried && !d->transparent)
 		note(d, REMARK, "No connection was tried. For that, run this "
 		    "command on a node with a sidecar of %s.", d->source);
 }
@@ -509,6 +510,28 @@ find_listener(struct diagnosis *d, const struct json *service)
 	free(error);
 }
 
+/* A transparent sidecar needs no upstream, unless proxyd runs it. */
+static void
+find_transparent(struct diagnosis *d, const struct json *service)
+{
+	struct node_service	 s = { 0 };
+	char			*error;
+
+	error = mesh_decode(&node_service_schema, service, &s);
+	if (error == NULL && d->datacenter == NULL && !str_empty(s.id) &&
+	    service_is_transparent(&s) && !sidecar_is_for_proxyd(&s) &&
+	    strcasecmp(str_or(s.proxy.destination_service_name, ""),
+	    d->source) == 0) {
+		d->transparent = true;
+		note(d, REMARK, "The sidecar %s is transparent, so %s reaches "
+		    "%s at its virtual address. No connection was tried, "
+		    "because the sidecar has a network of its own.", s.id,
+		    d->source, d->destination);
+	}
+	schema_clear(&node_service_schema, &s);
+	free(error);
+}
+
 static void
 find_upstream(struct ctl *c, struct diagnosis *d)
 {
@@ -521,8 +544,10 @@ find_upstream(struct ctl *c, struct diagnosis *d)
 		services = answer.json->child;
 	if (d->datacenter == NULL)
 		choose_datacenter(d, services);
-	for (const struct json *s = services; s != NULL; s = s->next)
+	for (const struct json *s = services; s != NULL; s = s->next) {
 		find_listener(d, s);
+		find_transparent(d, s);
+	}
 	answer_free(&answer);
 	free(error);
 }

@@ -610,6 +610,17 @@ def topology():
         "SecretID"], "shop")
     has_connection("hidden intentions are not guessed", "upstreams", "alias", "may not read")
     use_token(MANAGER, "Master Token")
+    transparent_caller()
+
+
+def transparent_caller():
+    api("PUT", "catalog/register", {"Node": "far", "Address": "192.0.2.7", "Service": {
+        "Service": "kiosk-sidecar-proxy", "Kind": "connect-proxy", "Port": 1,
+        "Proxy": {"DestinationServiceName": "kiosk", "Mode": "transparent"}}})
+    address = api("GET", "disco/virtual-addresses?service=shop")["Addresses"][0]["Address"]
+    api("GET", f"disco/virtual-addresses?address={address}&caller=kiosk")
+    go("services/shop")
+    has_connection("a transparent caller is drawn", "callers", "kiosk", "virtual address")
 
 
 def other_agent():
