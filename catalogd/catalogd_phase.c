@@ -23,19 +23,20 @@
 #include "common/base/addr.h"
 #include "common/base/rng.h"
 #include "common/pki/secure_phase.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/phase.h"
 
-/* The backoff between attempts.  discod logs why an attempt failed. */
-#define AGAIN_MS	1000
-#define AGAIN_MAX_MS	300000
 #define CALL_MS		10000
 /* Any member can change the gossip key without telling the leader. */
 #define RECORD_MS	5000
 
+/* discod logs why an attempt failed. */
+static const struct query_pace pace = { 0, 1000, 300000, false };
+
 struct phases {
 	struct ev_timer		*follow;
-	uint64_t		 backoff_ms;
+	unsigned		 attempts;
 	uint64_t		 due;		/* phase_due() when last seen */
 	struct route_call	*phase_call;	/* Disco.Phase */
 	struct ev_timer		*record;
@@ -120,25 +121,23 @@ on_follow(void *arg)
 		ipc_send_schema(child_parent(c->child), IMSG_PHASE, 0,
 		    &secure_request_schema, &due);
 	else if (!choose_ahead(c, NULL, addr)) {
-		s->backoff_ms = 0;
+		s->attempts = 0;
 		return;
 	} else if (own_order(c) != 0)
 		follow_server(c, NULL);
 	else if (s->phase_call == NULL)
 		s->phase_call = route_call("Disco.Phase", &dc_request_schema,
 		    &q, CALL_MS, on_phase, c, c->route);
-	s->backoff_ms = s->backoff_ms == 0 ? AGAIN_MS :
-	    s->backoff_ms < AGAIN_MAX_MS / 2 ? 2 * s->backoff_ms : AGAIN_MAX_MS;
-	ev_timer_set(s->follow, s->backoff_ms);
+	ev_timer_set(s->follow, query_backoff_ms(&pace, ++s->attempts, NULL));
 }
 
 /* A false tag must not delay a real change by having raised the backoff. */
 static void
 reset_backoff(struct phases *s)
 {
-	if (s->backoff_ms > AGAIN_MS)
-		ev_timer_set(s->follow, AGAIN_MS);
-	s->backoff_ms = 0;
+	if (s->attempts > 1)
+		ev_timer_set(s->follow, pace.retry_min_ms);
+	s->attempts = 0;
 }
 
 void
@@ -207,7 +206,7 @@ phases_changed(void *arg)
 		return;
 	ev_timer_set(s->record, 0);
 	if ((due = phase_due(c->server)) != 0 && due != s->due) {
-		s->backoff_ms = 0;
+		s->attempts = 0;
 		ev_timer_set(s->follow, 0);
 	}
 	s->due = due;

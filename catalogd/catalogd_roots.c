@@ -21,17 +21,18 @@
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/x509.h"
+#include "common/query/query_loop.h"
 #include "common/types/ticket.h"
 
-/* Between attempts, twice as long each time: discod's log says why not. */
-#define AGAIN_MS	2000
-#define AGAIN_MAX_MS	300000
 /* For each member: clients do not come to the servers all at once. */
 #define SPREAD_MS	5
 
+/* discod logs why an attempt failed. */
+static const struct query_pace pace = { 0, 2000, 300000, false };
+
 struct roots {
 	struct ev_timer	*timer;
-	uint64_t	 ms;		/* until the next attempt */
+	unsigned	 attempts;
 	bool		 strange;	/* see is_strange() */
 };
 
@@ -46,7 +47,7 @@ roots_look(struct catalogd *c, struct peer *p, const struct member *m)
 	str_set(&p->roots, roots);
 	if (p->server && c->roots != NULL) {
 		ev_timer_stop(c->roots->timer);
-		c->roots->ms = 0;
+		c->roots->attempts = 0;
 	}
 }
 
@@ -137,12 +138,10 @@ on_roots(void *arg)
 	if (is_behind(c, &e)) {
 		ipc_send_schema(child_parent(c->child), IMSG_ROOTS, 0,
 		    &errand_schema, &e);
-		c->roots->ms = c->roots->ms == 0 ? AGAIN_MS :
-		    c->roots->ms < AGAIN_MAX_MS / 2 ? 2 * c->roots->ms :
-		    AGAIN_MAX_MS;
-		ev_timer_set(c->roots->timer, c->roots->ms);
+		ev_timer_set(c->roots->timer,
+		    query_backoff_ms(&pace, ++c->roots->attempts, NULL));
 	} else
-		c->roots->ms = 0;
+		c->roots->attempts = 0;
 	schema_clear(&errand_schema, &e);
 }
 

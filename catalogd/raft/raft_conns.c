@@ -11,6 +11,7 @@
  * something: closed, for it has a connection of its own for that.
  */
 #include "catalogd/raft/raft_conns_i.h"
+#include "common/query/query_loop.h"
 
 #include <bsd/string.h>
 
@@ -21,14 +22,14 @@
 #include "catalogd/raft/raft_disk.h"
 #include "common/base/log.h"
 
-#define RETRY_MIN_MS 50
-#define RETRY_MAX_MS 1000
 #define UP_MS 3000		/* a connection that lasted so long worked */
 #define DIAL_MAX_MS 15000	/* rpcd answers sooner */
 #define WAITING_MAX 4096	/* bytes */
 #define OUT_HIGH (8u << 20)	/* bytes queued: no more entries */
 #define SNAP_LOW (1u << 20)	/* bytes queued: room for the next piece */
 #define SNAP_AGAIN_MS 5000	/* pause before the same one is sent again */
+
+static const struct query_pace dial_pace = { 0, 50, 1000, false };
 
 struct conns *
 conns_new(struct ev *ev, uint64_t self, const char *datacenter,
@@ -102,10 +103,8 @@ out_down(struct out *o, const char *why)
 	o->sent_ms = 0;
 	wb_reset(&o->waiting);
 	snap_end(o);
-	o->pause_ms = o->pause_ms == 0 ? RETRY_MIN_MS : o->pause_ms * 2;
-	if (o->pause_ms > RETRY_MAX_MS)
-		o->pause_ms = RETRY_MAX_MS;
-	o->retry_ms = ev_now(o->peers->ev) + o->pause_ms;
+	o->retry_ms = ev_now(o->peers->ev) +
+	    query_backoff_ms(&dial_pace, ++o->failures, NULL);
 }
 
 static void
@@ -202,7 +201,7 @@ on_out_closed(struct stream *s, const char *why, void *arg)
 	o->stream = NULL;
 	/* The connection had worked, so the next try need not wait. */
 	if (ev_now(o->peers->ev) - o->up_ms > UP_MS) {
-		o->pause_ms = 0;
+		o->failures = 0;
 		o->said = o->said_up = false;
 	} else if (why == NULL)
 		why = "closed by the peer immediately; see the peer's log for "
@@ -231,7 +230,7 @@ out_redial(struct out *o, const char *why)
 	o->said = true;		/* it is no failure */
 	out_down(o, why);
 	o->said = o->said_up = false;
-	o->pause_ms = 0;
+	o->failures = 0;
 	o->retry_ms = 0;
 	out_dial(o);
 }

@@ -26,7 +26,7 @@ struct out {
 	uint32_t	 dial;
 	uint64_t	 dialed_ms, up_ms;
 	uint64_t	 retry_ms;	/* no dial before this */
-	unsigned	 pause_ms;
+	unsigned	 failures;	/* in a row */
 	bool		 said;		/* logged: there is no connection */
 	bool		 said_up;	/* logged: there is one */
 	char		 address[ADDR_TEXT_MAX];

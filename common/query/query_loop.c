@@ -112,5 +112,7 @@ query_backoff_ms(const struct query_pace *pace, unsigned failures,
 		ms *= 2;
 	if (ms > pace->retry_max_ms)
 		ms = pace->retry_max_ms;
+	if (rng == NULL)
+		return ms;
 	return ms - rng_below(rng, (uint32_t)(ms / 2) + 1);
 }

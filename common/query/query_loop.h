@@ -105,7 +105,10 @@ void query_loop_invalidate(struct query_loop *);
 uint64_t query_loop_wait_ms(const struct query_loop *);
 /* Returns the delay before the next request. */
 uint64_t query_loop_delay_ms(const struct query_loop *, struct rng *);
-/* Returns the delay after that many failures in a row, for other retries. */
+/*
+ * Returns the delay after that many failures in a row, for other retries.  It
+ * has no jitter if the generator is NULL.
+ */
 uint64_t query_backoff_ms(const struct query_pace *, unsigned failures,
     struct rng *);
 
