@@ -33,7 +33,7 @@
 
 struct leader {
 	struct ev_timer		*timer;
-	struct route_call	*call;
+	struct leader_poll	 poll;
 	struct rng		 rng;
 	uint64_t		 none;		/* since when there is none; 0:
 						   there is one */
@@ -113,34 +113,55 @@ take(struct catalogd *c, bool known)
 }
 
 static void
-on_leader(enum call_status status, const char *error, const uint8_t *body,
+on_response(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct catalogd	*c = arg;
-	struct rbuf	 r;
-	size_t		 n = 0;
+	struct leader_poll	*p = arg;
+	struct rbuf		 r;
+	size_t			 n = 0;
 
-	(void)error;
-	c->leader->call = NULL;
-	c->leader->silent = status != CALL_OK;
+	p->call = NULL;
 	rb_init(&r, body, status == CALL_OK ? len : 0);
 	(void)mp_get_raw(&r, &n);
-	take(c, rb_ok(&r) && n > 0);
+	p->done(p->c, rb_ok(&r) && n > 0,
+	    status == CALL_OK ? NULL : str_or(error, "no response"));
+}
+
+void
+leader_poll(struct leader_poll *p, char *server)
+{
+	const struct dc_request	 q = { .datacenter = p->c->conf.datacenter };
+	const struct msg_call	 m = {
+		.method = (char *)(uintptr_t)"Status.Leader", .server = server,
+		.target = server != NULL ? CALL_SERVER : CALL_ANY_SERVER
+	};
+	struct wbuf		 w;
+
+	wb_init(&w, 0);
+	schema_encode(&dc_request_schema, &q, &w);
+	p->call = route_call_server(p->c->route, &m, w.p, w.len, ANSWER_MS,
+	    on_response, p);
+	wb_free(&w);
+}
+
+static void
+on_leader(struct catalogd *c, bool known, const char *error)
+{
+	c->leader->silent = error != NULL;
+	take(c, known);
 }
 
 static void
 on_look(void *arg)
 {
 	struct catalogd		*c = arg;
-	struct dc_request	 q = { .datacenter = c->conf.datacenter };
 	struct query_meta	 meta = { 0 };
 
 	if (c->server != NULL) {
 		server_freshness(c->server, &meta);
 		take(c, meta.known_leader);
-	} else if (c->leader->call == NULL)
-		c->leader->call = route_call("Status.Leader",
-		    &dc_request_schema, &q, ANSWER_MS, on_leader, c, c->route);
+	} else if (c->leader->poll.call == NULL)
+		leader_poll(&c->leader->poll, NULL);
 }
 
 void
@@ -151,7 +172,7 @@ leader_doubt(struct catalogd *c)
 
 	if (l == NULL)
 		return;
-	if (now >= l->doubt && l->call == NULL)
+	if (now >= l->doubt && l->poll.call == NULL)
 		ev_timer_set(l->timer, rng_below(&l->rng, LOOK_MS));
 	l->doubt = now + DOUBT_MS;
 }
@@ -247,6 +268,7 @@ void
 leader_start(struct catalogd *c)
 {
 	c->leader = xcalloc(1, sizeof(*c->leader));
+	c->leader->poll = (struct leader_poll){ c, on_leader, NULL };
 	rng_seed_os(&c->leader->rng);
 	c->leader->timer = ev_timer_new(c->ev, on_look, c);
 	leader_doubt(c);
@@ -257,8 +279,8 @@ leader_stop(struct catalogd *c)
 {
 	if (c->leader == NULL)
 		return;
-	if (c->leader->call != NULL)
-		route_cancel(c->leader->call, c->route);
+	if (c->leader->poll.call != NULL)
+		route_cancel(c->leader->poll.call, c->route);
 	ev_timer_free(c->leader->timer);
 	free(c->leader);
 	c->leader = NULL;

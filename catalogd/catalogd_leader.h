@@ -6,6 +6,17 @@
 
 #include "catalogd/context.h"
 
+/* One call of Status.Leader at a time.  Its user sets the first two members. */
+struct leader_poll {
+	struct catalogd		*c;
+	/* The error is NULL if a server has responded. */
+	void			(*done)(struct catalogd *, bool known,
+				    const char *error);
+	struct route_call	*call;		/* NULL: none is open */
+};
+/* Asks the server with that name, or any server if it is NULL. */
+void leader_poll(struct leader_poll *, char *server);
+
 void leader_start(struct catalogd *);
 void leader_stop(struct catalogd *);
 /* Something says that there may be none, or one again: looks soon. */

@@ -7,17 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_standby.h"
 #include "common/base/log.h"
-#include "common/codec/msgpack.h"
 
-#define ASK_MS		5000	/* for one server to answer */
 #define AGAIN_MS	500	/* none of them knew a leader */
 #define PROMOTED_MS	30000	/* discod has said in its log why not */
 
 struct standby {
 	struct ev_timer		*timer;
-	struct route_call	*call;
+	struct leader_poll	 poll;
 	char			*asked;		/* the last one, or NULL */
 };
 
@@ -43,18 +42,11 @@ next_server(struct catalogd *c)
 }
 
 static void
-on_leader(enum call_status status, const char *error, const uint8_t *body,
-    size_t len, void *arg)
+on_leader(struct catalogd *c, bool known, const char *error)
 {
-	struct catalogd	*c = arg;
 	struct standby	*s = c->standby;
-	struct rbuf	 r;
-	size_t		 n = 0;
 
-	s->call = NULL;
-	rb_init(&r, body, status == CALL_OK ? len : 0);
-	(void)mp_get_raw(&r, &n);
-	if (!rb_ok(&r) || n == 0) {
+	if (!known) {
 		log_debug("standby: server %s reports no leader: %s", s->asked,
 		    str_or(error, "empty response"));
 		ev_timer_set(s->timer, AGAIN_MS);
@@ -69,20 +61,15 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 static void
 on_look(void *arg)
 {
-	static const uint8_t	 empty = 0x80;
 	struct catalogd		*c = arg;
 	struct standby		*s = c->standby;
 	const struct peer	*p = next_server(c);
-	struct msg_call		 m = { .target = CALL_SERVER };
 
 	/* Else it is the next change of members that matters. */
-	if (p == NULL || s->call != NULL)
+	if (p == NULL || s->poll.call != NULL)
 		return;
 	str_set(&s->asked, p->name);
-	m.method = (char *)(uintptr_t)"Status.Leader";
-	m.server = s->asked;
-	s->call = route_call_server(c->route, &m, &empty, 1, ASK_MS, on_leader,
-	    c);
+	leader_poll(&s->poll, s->asked);
 }
 
 void
@@ -96,6 +83,7 @@ void
 standby_start(struct catalogd *c)
 {
 	c->standby = xcalloc(1, sizeof(*c->standby));
+	c->standby->poll = (struct leader_poll){ c, on_leader, NULL };
 	c->standby->timer = ev_timer_new(c->ev, on_look, c);
 }
 
@@ -106,8 +94,8 @@ standby_stop(struct catalogd *c)
 
 	if (s == NULL)
 		return;
-	if (s->call != NULL)
-		route_cancel(s->call, c->route);
+	if (s->poll.call != NULL)
+		route_cancel(s->poll.call, c->route);
 	ev_timer_free(s->timer);
 	free(s->asked);
 	free(s);
