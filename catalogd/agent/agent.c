@@ -74,19 +74,6 @@ RB_GENERATE_INTERNAL(check_deadlines, local_check, by_due, due_cmp,
     static __attribute__((unused)))
 
 void
-agent_say(struct agent *a, bool warning, const char *fmt, ...)
-{
-	char	 line[LOG_LINE_MAX];
-	va_list	 ap;
-
-	va_start(ap, fmt);
-	/* A long name may cut the line; that is all it does. */
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
-	a->ops.log(warning, NULL, line, a->ops.arg);
-}
-
-void
 agent_log(struct agent *a, const char *owner, bool warning, const char *fmt,
     ...)
 {

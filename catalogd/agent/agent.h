@@ -303,11 +303,9 @@ void agent_untold_set(struct untold *, const char *why, uint64_t now);
 
 /* Orders IDs so that those which differ only in case are neighbours. */
 int agent_id_cmp(const char *, const char *);
-/* Logs a line that is charged to an owner (agent_owner.h). */
+/* Logs a line that is charged to an owner (agent_owner.h), if there is one. */
 void agent_log(struct agent *, const char *owner, bool warning,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-void agent_say(struct agent *, bool warning, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
 /* agent_run() is to be called by then. */
 void agent_wake_by(struct agent *, uint64_t at);
 

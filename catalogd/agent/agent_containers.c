@@ -145,7 +145,7 @@ refuse(struct agent *a, const struct container_service *s, char *why,
 	xasprintf(&line, "container %s: not registered: %s",
 	    str_or(s->container, "?"), why);
 	if (!strs_has(&a->containers->refusals, line))
-		agent_say(a, true, "%s", line);
+		agent_log(a, NULL, true, "%s", line);
 	strs_add(refusals, line);
 	free(line);
 	free(why);

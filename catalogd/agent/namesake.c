@@ -224,7 +224,7 @@ namesake_overrules_service(struct agent *a, const struct node_service *svc)
 
 	while ((s = next_rival_service(a, svc, s)) != NULL)
 		if (s->source == AGENT_FILE) {
-			agent_say(a, true, DISPLACED, "service", svc->id,
+			agent_log(a, NULL, true, DISPLACED, "service", svc->id,
 			    s->svc.id);
 			return true;
 		}
@@ -238,7 +238,7 @@ namesake_overrules_check(struct agent *a, const struct health_check *chk)
 
 	while ((c = next_rival_check(a, chk, c)) != NULL)
 		if (c->source == AGENT_FILE) {
-			agent_say(a, true, DISPLACED, "check", chk->check_id,
+			agent_log(a, NULL, true, DISPLACED, "check", chk->check_id,
 			    c->chk.check_id);
 			return true;
 		}
