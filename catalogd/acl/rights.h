@@ -59,7 +59,7 @@ bool rights_enabled(const struct rights *);
  * RIGHTS_ASKING: servers are being asked; rights_wait() tells when to come again.
  * RIGHTS_REFUSED: *why is the error, "ACL not found" mostly, a constant.
  * An empty secret is anonymous; this agent's default token is put in its place
- * by whoever speaks for the agent's users (route.c), not here.
+ * by whoever speaks for the agent's users (link_calls.c).
  */
 enum rights_found { RIGHTS_KNOWN, RIGHTS_ASKING, RIGHTS_REFUSED };
 enum rights_found rights_find(struct rights *, const char *secret,

@@ -238,8 +238,8 @@ namesake_overrules_check(struct agent *a, const struct health_check *chk)
 
 	while ((c = next_rival_check(a, chk, c)) != NULL)
 		if (c->source == AGENT_FILE) {
-			agent_log(a, NULL, true, DISPLACED, "check", chk->check_id,
-			    c->chk.check_id);
+			agent_log(a, NULL, true, DISPLACED, "check",
+			    chk->check_id, c->chk.check_id);
 			return true;
 		}
 	return false;

@@ -119,7 +119,8 @@ agent_unpark(struct agent *a, struct parked *p, uint64_t now)
 	parked_remove(a, p);
 	if (agent_restore_check(a, &p->chk, &p->def, p->token,
 	    p->until == 0 ? 0 : left_ms, now, &err) == -1)
-		agent_log(a, NULL, true, "check %s: not restored: %s", id, err.text);
+		agent_log(a, NULL, true, "check %s: not restored: %s", id,
+		    err.text);
 	parked_free(p);
 	free(id);
 }

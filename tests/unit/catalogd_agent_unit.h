@@ -202,7 +202,7 @@ with_status(enum call_status status, const char *error)
 #define error_is(e, want) \
 	ck_assert_str_eq(with_status((e).status, (e).text), want)
 
-/* Sets rc to the result of a request, which runs as in agent_change.c. */
+/* Sets rc to the result of a request, which runs as in api/change.c. */
 #define STAGE_AND_APPLY(a, rc, request) do {				\
 	(a)->staging = true;						\
 	(rc) = (request);						\

@@ -2,7 +2,7 @@
  * User events of Consul's kind ("consul:event:NAME"): what travels in the
  * payload, whom it is for, and the last ones that arrived.
  *
- * Pure.  Firing them, and waiting for them, is agent_event.c's.
+ * Pure.  Firing them, and waiting for them, is in events.c.
  */
 #ifndef CATALOGD_AGENT_API_USER_EVENT_H
 #define CATALOGD_AGENT_API_USER_EVENT_H
