@@ -30,6 +30,7 @@ views_new(const struct views_ops *ops, const char *dc, size_t max,
 	struct views	*vs = xcalloc(1, sizeof(*vs));
 
 	vs->ops = *ops;
+	vs->ops.node = xstrdup(ops->node);
 	vs->dc = xstrdup(dc);
 	views_limit(vs, max);
 	rng_seed(&vs->rng, seed);
@@ -121,6 +122,7 @@ views_free(struct views *vs)
 		view_free(vs, RB_ROOT(&vs->tree));
 	said_free(vs->said);
 	health_free(vs->health);
+	free((char *)(uintptr_t)vs->ops.node);
 	free(vs->dc);
 	free(vs);
 }

@@ -41,7 +41,7 @@ struct views_ops {
 	/* Asks for a call of views_run(). */
 	void	(*changed)(void *arg);
 	void	*arg;
-	const char *node;	/* ours, for queries sorted by distance */
+	const char *node;	/* this node's name; copied */
 	overlay_member_fn *member;
 	overlay_may_fn *may;
 	/* Finds out what a token may, for a time when no server can say. */

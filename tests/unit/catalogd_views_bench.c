@@ -261,15 +261,19 @@ on_trim(unsigned worker, size_t n, void *arg)
 void
 bench_setup(struct bench *b)
 {
+	static char		 node[8];
 	struct views_ops	 ops = { on_call, on_cancel, b, on_send,
-				    on_now, on_changed, b, "here",
+				    on_now, on_changed, b, node,
 				    bench_member, on_may, on_learn, on_token,
 				    on_learn, on_trim, on_follow, on_unfollow,
 				    on_refresh, on_each_row };
 
 	memset(b, 0, sizeof(*b));
 	b->now = 1000;
+	memcpy(node, "here", sizeof("here"));
 	b->vs = views_new(&ops, "dc1", VIEWS, 3);
+	/* A reload frees the configuration that the name came from. */
+	memcpy(node, "freed", sizeof("freed"));
 	views_correct(b->vs, true);
 }
 

@@ -541,6 +541,8 @@ START_TEST(prepared_query_is_explained_once_and_carried_out_each_second)
 	    &e);
 	ck_assert_int_eq(b.sent, 0);
 	bench_run(&b);
+	ck_assert_ptr_nonnull(memmem(b.open[0]->body.p, b.open[0]->body.len,
+	    "here", strlen("here")));
 	answer_query(&b, "10.0.0.1");
 	ck_assert_int_eq(b.sent, 1);
 	ck_assert(b.last.ordered);
