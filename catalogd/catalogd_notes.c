@@ -17,8 +17,6 @@
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_notes.h"
 #include "common/base/log.h"
-#include "common/model/owner.h"
-#include "common/privsep/condition.h"
 
 #define ALONE_MS	1000	/* so that a start or an election is no news */
 #define SLOW_MS		200	/* gossip reaches all in about that time */
@@ -35,7 +33,7 @@ struct said_one {
 struct notes_own {
 	struct said_one	*item;		/* sorted by ID */
 	size_t		 n;
-	struct budget	*budget;	/* counts the items */
+	struct limit	*limit;		/* counts the items */
 	uint64_t	 alone_at;	/* no server has answered for so long
 					   then; 0: one does */
 	bool		 changed;	/* perhaps, since the last look */
@@ -49,7 +47,7 @@ struct notes_own {
 static void
 item_clear(struct notes_own *o, struct said_one *i)
 {
-	budget_release(o->budget, i->owner, 1);
+	limit_subtract(o->limit, i->owner, NULL, 1);
 	free(i->owner);
 	free(i->id);
 	wb_free(&i->value);
@@ -107,7 +105,6 @@ static bool
 make_room(struct notes_own *o, const char *owner)
 {
 	uint64_t	 most;
-	const char	*largest = budget_largest(o->budget, &most);
 	size_t		 at = o->n - 1;
 
 	if (!o->full)
@@ -115,10 +112,11 @@ make_room(struct notes_own *o, const char *owner)
 		    "gossiped health state; other nodes will not see "
 		    "changes to the rest in degraded mode", SAID_MAX);
 	o->full = true;
-	if (budget_used_by(o->budget, owner) + 1 >= most)
+	(void)limit_largest(o->limit, &most);
+	if (limit_used_by(o->limit, owner, NULL) + 1 >= most)
 		return false;
-	condition_set_budget("gossiped_health", o->budget);
-	while (!budget_counts_as(o->budget, o->item[at].owner, largest))
+	limit_refuse(o->limit);
+	while (limit_used_by(o->limit, o->item[at].owner, NULL) < most)
 		at--;
 	item_clear(o, &o->item[at]);
 	memmove(&o->item[at], &o->item[at + 1],
@@ -146,7 +144,7 @@ get(struct notes_own *o, const char *id, const char *owner)
 	memset(i, 0, sizeof(*i));
 	i->id = xstrdup(id);
 	i->owner = xstrdup(owner);
-	budget_charge(o->budget, owner, 1);
+	limit_add(o->limit, owner, NULL, 1);
 	wb_init(&i->value, 0);
 	return i;
 }
@@ -238,7 +236,7 @@ say_more(struct catalogd *c, bool all)
 		    agent_service_find(a, u->check->chk.service_id);
 		if (s == NULL || say(c, s))
 			i = fair_queue_next(i);
-		else if (budget_used_by(c->notes->budget, s->owner) > 0)
+		else if (limit_used_by(c->notes->limit, s->owner, NULL) > 0)
 			i = fair_queue_next_client(i);
 		else
 			return;		/* every owner has one item */
@@ -437,7 +435,7 @@ notes_start(struct catalogd *c)
 {
 	c->notes = xcalloc(1, sizeof(*c->notes));
 	c->notes->at = UINT64_MAX;
-	c->notes->budget = owner_budget_new(SAID_MAX);
+	c->notes->limit = limit_new(LIMIT_gossiped_health, SAID_MAX);
 }
 
 void
@@ -449,7 +447,7 @@ notes_stop(struct catalogd *c)
 		return;
 	for (i = 0; i < c->notes->n; i++)
 		item_clear(c->notes, &c->notes->item[i]);
-	budget_free(c->notes->budget);
+	limit_free(c->notes->limit);
 	free(c->notes->item);
 	free(c->notes);
 	c->notes = NULL;

@@ -4,48 +4,26 @@
 #include <string.h>
 
 #include "catalogd/rate_limit.h"
-#include "common/privsep/condition.h"
+#include "common/base/util.h"
 #include "common/privsep/loop_report.h"
 
 #define BURST_S		10	/* of request_limits, as in Consul */
 #define BURST_MAX	1e15	/* so that it converts to an integer */
 
+/* A negative rate disables the limit. */
 static void
-bucket_clear(struct rate_bucket *b)
-{
-	rate_budget_free(b->calls);
-	b->calls = NULL;
-}
-
-/* A negative rate disables the bucket. */
-static void
-bucket_configure(struct rate_bucket *b, const char *name, double rate,
-    double burst, uint64_t now_ms)
-{
-	if (!(rate >= 0)) {
-		bucket_clear(b);
-		return;
-	}
-	if (b->calls == NULL)
-		b->calls = rate_budget_new();
-	b->name = name;
-	b->burst = burst < 0 ? 0 :
-	    (uint64_t)(burst < BURST_MAX ? burst : BURST_MAX);
-	rate_budget_set(b->calls, rate < BURST_MAX ? rate : BURST_MAX, b->burst,
-	    now_ms);
-}
-
-static bool
-bucket_take(struct rate_bucket *b, bool enforcing, const char *owner,
+configure(struct limit **l, enum limit_id id, double rate, double burst,
     uint64_t now_ms)
 {
-	if (b->calls == NULL || rate_budget_take(b->calls, owner, now_ms))
-		return true;
-	b->exceeded++;
-	if (enforcing)
-		condition_set_budget(b->name,
-		    rate_budget_recent(b->calls, now_ms));
-	return false;
+	if (!(rate >= 0)) {
+		limit_free(*l);
+		*l = NULL;
+		return;
+	}
+	if (*l == NULL)
+		*l = limit_new(id, 0);
+	limit_set_rate(*l, rate < BURST_MAX ? rate : BURST_MAX, burst < 0 ? 0 :
+	    (uint64_t)(burst < BURST_MAX ? burst : BURST_MAX), now_ms);
 }
 
 void
@@ -55,13 +33,12 @@ rate_limits_configure(struct rate_limits *l, const struct conf_rates *conf,
 	double	 reads = conf->counting ? conf->read_rate : -1;
 	double	 writes = conf->counting ? conf->write_rate : -1;
 
-	bucket_configure(&l->agent, "rpc_rate", conf->rpc_rate,
+	configure(&l->agent, LIMIT_rpc_rate, conf->rpc_rate,
 	    (double)conf->rpc_burst, now_ms);
-	bucket_configure(&l->reads, "read_rate", reads, reads * BURST_S,
+	configure(&l->reads, LIMIT_read_rate, reads, reads * BURST_S, now_ms);
+	configure(&l->writes, LIMIT_write_rate, writes, writes * BURST_S,
 	    now_ms);
-	bucket_configure(&l->writes, "write_rate", writes, writes * BURST_S,
-	    now_ms);
-	bucket_configure(&l->joins, "join_rate", writes, writes * BURST_S,
+	configure(&l->joins, LIMIT_join_rate, writes, writes * BURST_S,
 	    now_ms);
 	l->enforcing = conf->enforcing;
 }
@@ -69,17 +46,17 @@ rate_limits_configure(struct rate_limits *l, const struct conf_rates *conf,
 void
 rate_limits_clear(struct rate_limits *l)
 {
-	bucket_clear(&l->agent);
-	bucket_clear(&l->reads);
-	bucket_clear(&l->writes);
-	bucket_clear(&l->joins);
+	limit_free(l->agent);
+	limit_free(l->reads);
+	limit_free(l->writes);
+	limit_free(l->joins);
+	*l = (struct rate_limits){ 0 };
 }
 
 bool
 rate_limits_enabled(const struct rate_limits *l)
 {
-	return l->agent.calls != NULL || l->reads.calls != NULL ||
-	    l->writes.calls != NULL;
+	return l->agent != NULL || l->reads != NULL || l->writes != NULL;
 }
 
 static bool
@@ -100,7 +77,7 @@ rate_limits_exempt(const struct method *m)
 bool
 rate_limits_send(struct rate_limits *l, const char *owner, uint64_t now_ms)
 {
-	return bucket_take(&l->agent, true, owner, now_ms);
+	return l->agent == NULL || limit_take_call(l->agent, owner, now_ms);
 }
 
 /*
@@ -118,31 +95,27 @@ bool
 rate_limits_receive(struct rate_limits *l, const struct method *m,
     const char *owner, uint64_t now_ms)
 {
-	struct rate_bucket	*b = &l->reads;
+	struct limit	*b = l->reads;
 
 	if (is_join(m))
-		b = &l->joins;
+		b = l->joins;
 	else if (method_class(m, false) == METHOD_CLASS_WRITE)
-		b = &l->writes;
-	return b->calls == NULL || rate_limits_exempt(m) ||
-	    bucket_take(b, l->enforcing, owner, now_ms);
-}
-
-static void
-bucket_report(struct rate_bucket *b, uint64_t now_ms, struct loop_report *r)
-{
-	if (b->calls != NULL)
-		loop_report_limit(r, b->name,
-		    budget_used(rate_budget_recent(b->calls, now_ms)), b->burst,
-		    b->exceeded);
+		b = l->writes;
+	if (b == NULL || rate_limits_exempt(m))
+		return true;
+	limit_mute(b, !l->enforcing);
+	return limit_take_call(b, owner, now_ms);
 }
 
 void
 rate_limits_report(struct rate_limits *l, uint64_t now_ms,
     struct loop_report *r)
 {
-	bucket_report(&l->agent, now_ms, r);
-	bucket_report(&l->reads, now_ms, r);
-	bucket_report(&l->writes, now_ms, r);
-	bucket_report(&l->joins, now_ms, r);
+	struct limit *all[] = { l->agent, l->reads, l->writes, l->joins };
+
+	for (size_t i = 0; i < NELEM(all); i++)
+		if (all[i] != NULL) {
+			limit_refill(all[i], now_ms);
+			loop_report_shared(r, all[i]);
+		}
 }

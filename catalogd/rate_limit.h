@@ -9,22 +9,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/rate_budget.h"
+#include "common/base/limit.h"
 #include "common/privsep/method.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 
-struct rate_bucket {
-	struct rate_budget	*calls;		/* NULL: it is disabled */
-	const char		*name;		/* in metrics and conditions */
-	uint64_t		 burst;
-	uint64_t		 exceeded;	/* calls that found it empty */
-};
-
-/* Zeroed, it limits nothing. */
+/* A limit that is NULL is disabled. */
 struct rate_limits {
-	struct rate_bucket	 agent, reads, writes;
-	struct rate_bucket	 joins;		/* needs no certificate */
+	struct limit		*agent, *reads, *writes;
+	struct limit		*joins;		/* needs no certificate */
 	bool			 enforcing;	/* for all but agent */
 };
 

@@ -19,12 +19,11 @@
 #include "catalogd/acl/tokens.h"
 #include "catalogd/agent/agent_defs.h"
 #include "common/acl/acl.h"
+#include "common/base/limit.h"
 #include "common/types/agent.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 #include "common/types/proxy.h"
-#include "common/base/budget.h"
-#include "common/base/fair_queue.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 
@@ -225,7 +224,7 @@ struct agent {
 	struct check_deadlines	 deadlines;	/* checks by due_at */
 	struct alias_index	*aliases;
 	struct fair_queue	*unsynced;	/* of struct unsynced */
-	struct budget		*service_budget, *check_budget;
+	struct limit		*service_limit, *check_limit;
 	bool			 node_in_sync;
 	uint64_t		 node_refused;	/* as a service's */
 	struct untold		 node_untold;

@@ -8,7 +8,6 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "common/model/weight.h"
-#include "common/privsep/condition.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
 
@@ -49,8 +48,8 @@ agent_disown_service(struct agent *a, const struct local_service *s)
 	struct owner_name	o;
 
 	if (s->owner != NULL)
-		budget_release(a->service_budget, agent_account(&o, s->owner),
-		    s->weight);
+		limit_subtract(a->service_limit, agent_account(&o, s->owner),
+		    NULL, s->weight);
 }
 
 void
@@ -59,8 +58,8 @@ agent_disown_check(struct agent *a, const struct local_check *c)
 	struct owner_name	o;
 
 	if (c->owner != NULL)
-		budget_release(a->check_budget, agent_account(&o, c->owner),
-		    c->weight);
+		limit_subtract(a->check_limit, agent_account(&o, c->owner),
+		    NULL, c->weight);
 }
 
 void
@@ -71,7 +70,7 @@ agent_own_service(struct agent *a, struct local_service *s)
 	agent_disown_service(a, s);
 	str_set(&s->owner, agent_owner_of(&s->svc));
 	s->weight = weight_of_service(&s->svc);
-	budget_charge(a->service_budget, agent_account(&o, s->owner),
+	limit_add(a->service_limit, agent_account(&o, s->owner), NULL,
 	    s->weight);
 }
 
@@ -97,7 +96,8 @@ agent_own_check(struct agent *a, struct local_check *c)
 	agent_disown_check(a, c);
 	str_set(&c->owner, agent_owner_of_id(a, c->chk.service_id));
 	c->weight = local_weight(&c->chk, NULL, &c->def);
-	budget_charge(a->check_budget, agent_account(&o, c->owner), c->weight);
+	limit_add(a->check_limit, agent_account(&o, c->owner), NULL,
+	    c->weight);
 }
 
 /* An item that changes its owner is new to that owner. */
@@ -121,16 +121,12 @@ agent_check_gain(struct agent *a, const struct health_check *chk,
 }
 
 static bool
-admits(struct budget *b, const char *name, size_t quota, const char *owner,
-    size_t n)
+admits(struct limit *l, size_t quota, const char *owner, size_t n)
 {
 	struct owner_name	o;
 
-	budget_set_quota(b, quota);
-	if (budget_admits(b, agent_account(&o, owner), n))
-		return true;
-	condition_set_budget(name, b);
-	return false;
+	limit_resize(l, quota);
+	return limit_admits(l, agent_account(&o, owner), NULL, n);
 }
 
 int
@@ -140,7 +136,7 @@ agent_admit_checks(struct agent *a, const struct acl *acl, const char *owner,
 	size_t	 max = quota_scaled(QUOTA_NODE_CHECKS, a->cat.quota_multiplier);
 
 	if ((acl != NULL && acl_is_manager(acl)) ||
-	    admits(a->check_budget, "agent_checks", max, owner, n))
+	    admits(a->check_limit, max, owner, n))
 		return 0;
 	return def_error(err, CALL_INVALID, NO_ROOM, "checks", max);
 }
@@ -175,7 +171,7 @@ agent_admit_service(struct agent *a, const struct acl *acl,
 	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
 	gain = weight_gain(old == NULL ? 0 :
 	    weight_for(owner, old->owner, old->weight), weight_of_service(svc));
-	if (!admits(a->service_budget, "agent_services", max, owner, gain))
+	if (!admits(a->service_limit, max, owner, gain))
 		return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
 	gain = old == NULL ? 0 : gain_of_checks(a, old, svc);
 	for (size_t i = 0; i < n; i++) {
@@ -203,15 +199,15 @@ agent_checks_exceed_quota(const struct agent *a, const char *owner)
 {
 	struct owner_name o;
 
-	return budget_used_by(a->check_budget, agent_account(&o, owner)) >
+	return limit_used_by(a->check_limit, agent_account(&o, owner), NULL) >
 	    quota_scaled(QUOTA_NODE_CHECKS, a->cat.quota_multiplier);
 }
 
 static const char *
-exceeds(const struct agent *a, const struct budget *b, size_t quota)
+exceeds(const struct agent *a, const struct limit *b, size_t quota)
 {
 	uint64_t	 used;
-	const char	*largest = budget_largest(b, &used);
+	const char	*largest = limit_largest(b, &used);
 
 	return largest != NULL &&
 	    used > quota_scaled(quota, a->cat.quota_multiplier) ? largest : NULL;
@@ -220,10 +216,10 @@ exceeds(const struct agent *a, const struct budget *b, size_t quota)
 const char *
 agent_over_quota(const struct agent *a)
 {
-	const char *owner = exceeds(a, a->service_budget, QUOTA_NODE_SERVICES);
+	const char *owner = exceeds(a, a->service_limit, QUOTA_NODE_SERVICES);
 
 	return owner != NULL ? owner :
-	    exceeds(a, a->check_budget, QUOTA_NODE_CHECKS);
+	    exceeds(a, a->check_limit, QUOTA_NODE_CHECKS);
 }
 
 bool
@@ -232,7 +228,7 @@ agent_admits_weight(struct agent *a, const char *owner, size_t n)
 	size_t	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
 
 	return !a->cat.acl.enabled ||
-	    admits(a->service_budget, "agent_services", max, owner, n);
+	    admits(a->service_limit, max, owner, n);
 }
 
 int

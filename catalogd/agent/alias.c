@@ -2,7 +2,7 @@
  * Alias checks of this node's own checks.  See alias.h.
  *
  * One change can affect many aliases, and each reads many checks, so their work
- * has a budget.  An alias that the budget refuses keeps its state and leaves
+ * has a limit.  An alias that the limit refuses keeps its state and leaves
  * the index until its turn comes.  Further changes then cost nothing for it.
  */
 #include <stdlib.h>
@@ -13,8 +13,7 @@
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/check_state.h"
-#include "common/base/rate_budget.h"
-#include "common/privsep/condition.h"
+#include "common/base/limit.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 
@@ -306,23 +305,23 @@ evaluate(struct agent *a, struct own_alias *all, size_t n, uint64_t now)
 	}
 }
 
-/* ---- the budget ---- */
+/* ---- the limit ---- */
 
 void
 alias_init(struct agent *a)
 {
 	a->aliases = xcalloc(1, sizeof(*a->aliases));
 	TAILQ_INIT(&a->aliases->stale);
-	a->aliases->deferred = fair_queue_new();
-	a->aliases->work = rate_budget_new();
-	rate_budget_set(a->aliases->work, WORK_PER_S, WORK_BURST, 0);
+	a->aliases->deferred = limit_turns_new(LIMIT_alias_checks);
+	a->aliases->work = limit_new(LIMIT_alias_checks, 0);
+	limit_set_rate(a->aliases->work, WORK_PER_S, WORK_BURST, 0);
 }
 
 void
 alias_clear(struct agent *a)
 {
 	fair_queue_free(a->aliases->deferred);
-	rate_budget_free(a->aliases->work);
+	limit_free(a->aliases->work);
 	strs_clear(&a->aliases->remote_changes);
 	free(a->aliases);
 }
@@ -346,12 +345,12 @@ charge(struct agent *a, const char *account, const struct local_check *c,
 	uint64_t	work = WORK_PER_ALIAS;
 
 	if (fair_queue_has(a->aliases->deferred, account) ||
-	    !rate_budget_take(a->aliases->work, account, now))
+	    !limit_take_call(a->aliases->work, account, now))
 		return false;
 	work += count_checks(a, "");
 	if (*alias_target(c) != '\0')
 		work += count_checks(a, alias_target(c));
-	rate_budget_charge(a->aliases->work, account, work);
+	limit_add_calls(a->aliases->work, account, work);
 	return true;
 }
 
@@ -362,17 +361,17 @@ charge(struct agent *a, const char *account, const struct local_check *c,
 static void
 resume_deferred(struct agent *a, uint64_t now)
 {
-	const struct budget	*recent = rate_budget_recent(a->aliases->work,
-	    now);
 	struct fair_item	*item, *end;
 	struct local_check	*c;
 	struct owner_name	 o;
 
+	limit_refill(a->aliases->work, now);
 	for (item = fair_queue_first(a->aliases->deferred); item != NULL;
 	    item = end) {
 		end = fair_queue_next_client(item);
 		c = item->arg;
-		if (budget_used_by(recent, agent_account(&o, c->owner)) > 0)
+		if (limit_used_by(a->aliases->work, agent_account(&o, c->owner),
+		    NULL) > 0)
 			continue;
 		while (item != end) {
 			c = item->arg;
@@ -403,9 +402,6 @@ admit_stale(struct agent *a, uint64_t now)
 			n++;
 			continue;
 		}
-		if (!fair_queue_has(a->aliases->deferred, account))
-			condition_set_budget("alias_checks",
-			    rate_budget_recent(a->aliases->work, now));
 		next = TAILQ_NEXT(c, stale_entry);
 		alias_set_indexed(a, c, false);
 		fair_queue_add(a->aliases->deferred, &c->alias_turn, account,

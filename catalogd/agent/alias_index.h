@@ -12,8 +12,8 @@ struct alias_index {
 	RB_HEAD(alias_targets, local_check) targets;
 	TAILQ_HEAD(, local_check) stale;	/* to be evaluated */
 	bool			 all_stale;
-	struct rate_budget	*work;
-	struct fair_queue	*deferred;	/* wait for that budget */
+	struct limit		*work;
+	struct fair_queue	*deferred;	/* wait for that limit */
 	uint64_t		 resume_at;
 	/* IDs of remote aliases that were added or removed: aliases_run(). */
 	struct strs		 remote_changes;

@@ -3,26 +3,20 @@
  *
  * All aliases with the same node and token share one blocking query, called a
  * watch.  A response therefore costs its size plus the number of aliases.
- *
- * All of the agent's own calls are one owner of limits.rpc_rate.  Watches use
- * at most half of that limit, and the services take turns with them.
  */
 #include <sys/param.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/lifecycle.h"
 #include "common/base/duration.h"
-#include "common/base/rate_budget.h"
 #include "common/query/query_loop.h"
 #include "common/types/names.h"
 
 #define ANSWER_MS	60000	/* beyond the wait time */
-#define CALLER		"aliases"	/* the only owner of `calls` */
 
 /* The gap is long, because the node's checks may be many and change often. */
 static const struct query_pace pace = { 1000, 2000, 15000, true };
@@ -51,8 +45,7 @@ struct watch {
 	struct aliases		*as;
 	char			*node, *token;
 	RB_HEAD(targets, target) targets;
-	void			*call;		/* NULL: in `idle` or `due` */
-	struct fair_item	 turn;		/* in `due` */
+	void			*call;		/* NULL: in `idle` */
 	uint64_t		 at;		/* the earliest next round */
 	struct query_loop	 loop;
 	/* The response of the current round, with only the checks that count. */
@@ -66,8 +59,6 @@ struct aliases {
 	RB_HEAD(alias_ids, alias) all;
 	RB_HEAD(watches, watch)	 watches;
 	RB_HEAD(watch_times, watch) idle;
-	struct fair_queue	*due;		/* wait for `calls` */
-	struct rate_budget	*calls;
 };
 
 static int
@@ -113,12 +104,6 @@ target_find(struct watch *w, const char *service_id)
 }
 
 /* ---- rounds ---- */
-
-static bool
-is_limited(const struct aliases *as)
-{
-	return as->agent->cat.rates.rpc_rate > 0;
-}
 
 static uint64_t
 watch_now(const struct watch *w)
@@ -308,44 +293,7 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 		round_finish(w);
 		return;
 	}
-	if (is_limited(w->as))
-		rate_budget_charge(w->as->calls, CALLER, 1);
 	query(w, "Catalog.NodeServices", false, on_services);
-}
-
-/* The aliases of a watch have one token, so any of them names its owner. */
-static void
-watch_due(struct watch *w)
-{
-	struct target		*t = RB_ROOT(&w->targets);
-	struct local_check	*c;
-	struct owner_name	 o;
-
-	c = agent_check_find(w->as->agent, LIST_FIRST(&t->aliases)->check_id);
-	RB_REMOVE(watch_times, &w->as->idle, w);
-	fair_queue_add(w->as->due, &w->turn, agent_account(&o,
-	    c == NULL ? AGENT_OWNER_NODE : c->owner), w);
-}
-
-/* Begins rounds while the limit allows.  Returns when to try again. */
-static uint64_t
-begin_rounds(struct aliases *as, uint64_t now)
-{
-	const struct conf_rates	*limit = &as->agent->cat.rates;
-	double			 rate = limit->rpc_rate / 2;
-	struct watch		*w;
-
-	if (is_limited(as))
-		rate_budget_set(as->calls, rate, MAX(limit->rpc_burst / 2, 1),
-		    now);
-	while (fair_queue_length(as->due) > 0) {
-		if (is_limited(as) && !rate_budget_take(as->calls, CALLER, now))
-			return now + (uint64_t)MAX(1000 / MAX(rate, 1), 1);
-		w = fair_queue_take(as->due)->arg;
-		w->at = now + pace.gap_ms;	/* in case it is cancelled */
-		query(w, "Health.NodeChecks", true, on_checks);
-	}
-	return AGENT_NEVER;
 }
 
 /* ---- adding and removing ---- */
@@ -385,10 +333,7 @@ static void
 watch_free(struct watch *w)
 {
 	round_cancel(w);
-	if (w->turn.client != NULL)
-		fair_queue_remove(&w->turn);
-	else
-		RB_REMOVE(watch_times, &w->as->idle, w);
+	RB_REMOVE(watch_times, &w->as->idle, w);
 	RB_REMOVE(watches, &w->as->watches, w);
 	free(w->node);
 	free(w->token);
@@ -477,8 +422,6 @@ aliases_new(struct agent *a, const struct alias_ops *ops)
 	RB_INIT(&as->all);
 	RB_INIT(&as->watches);
 	RB_INIT(&as->idle);
-	as->due = fair_queue_new();
-	as->calls = rate_budget_new();
 	return as;
 }
 
@@ -491,8 +434,6 @@ aliases_free(struct aliases *as)
 		return;
 	while ((al = RB_ROOT(&as->all)) != NULL)
 		alias_free(as, al);
-	fair_queue_free(as->due);
-	rate_budget_free(as->calls);
 	free(as);
 }
 
@@ -501,13 +442,14 @@ aliases_run(struct aliases *as, uint64_t now)
 {
 	struct strs	*changes = &as->agent->aliases->remote_changes;
 	struct watch	*w;
-	uint64_t	 at;
 
 	for (size_t i = 0; i < changes->n; i++)
 		refresh(as, changes->item[i]);
 	strs_clear(changes);
-	while ((w = RB_MIN(watch_times, &as->idle)) != NULL && w->at <= now)
-		watch_due(w);
-	at = begin_rounds(as, now);
-	return w == NULL ? at : MIN(at, w->at);
+	while ((w = RB_MIN(watch_times, &as->idle)) != NULL && w->at <= now) {
+		RB_REMOVE(watch_times, &as->idle, w);
+		w->at = now + pace.gap_ms;	/* in case it is cancelled */
+		query(w, "Health.NodeChecks", true, on_checks);
+	}
+	return w == NULL ? AGENT_NEVER : w->at;
 }

@@ -32,7 +32,7 @@ agent_defaults_free(struct agent *a, struct local_service *s)
 
 	if (s->defaults == NULL)
 		return;
-	budget_release(a->service_budget, agent_account(&o, s->owner),
+	limit_subtract(a->service_limit, agent_account(&o, s->owner), NULL,
 	    weight_of_response(&s->defaults->central));
 	schema_clear(&proxy_config_schema, &s->defaults->own);
 	schema_clear(&defaults_response_schema, &s->defaults->central);
@@ -110,7 +110,7 @@ agent_defaults_set(struct agent *a, struct local_service *s,
 	agent_defaults_free(a, s);
 	s->defaults = xcalloc(1, sizeof(*s->defaults));
 	*s->defaults = d;
-	budget_charge(a->service_budget, agent_account(&o, s->owner),
+	limit_add(a->service_limit, agent_account(&o, s->owner), NULL,
 	    weight_of_response(response));
 	if (schema_equal(&node_service_schema, &merged, &s->svc))
 		schema_clear(&node_service_schema, &merged);

@@ -39,9 +39,9 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->parked_ids);
 	RB_INIT(&a->parked_services);
 	alias_init(a);
-	a->unsynced = fair_queue_new();
-	a->service_budget = budget_new(0);
-	a->check_budget = budget_new(0);
+	a->unsynced = limit_turns_new(LIMIT_anti_entropy);
+	a->service_limit = limit_new(LIMIT_agent_services, 0);
+	a->check_limit = limit_new(LIMIT_agent_checks, 0);
 	a->reserved_ids = reserved_ids_new();
 	a->wake_at = AGENT_NEVER;
 	a->reap_at = AGENT_NEVER;
@@ -67,8 +67,8 @@ agent_free(struct agent *a)
 	agent_containers_free(a);
 	parked_clear(a);
 	fair_queue_free(a->unsynced);
-	budget_free(a->service_budget);
-	budget_free(a->check_budget);
+	limit_free(a->service_limit);
+	limit_free(a->check_limit);
 	reserved_ids_free(a->reserved_ids);
 	alias_clear(a);
 	value_clear(K_INTMAP, NULL, &a->file_ports);

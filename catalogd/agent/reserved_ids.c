@@ -7,13 +7,14 @@
 
 #include "catalogd/agent/agent.h"
 #include "catalogd/agent/reserved_ids.h"
-#include "common/model/owner.h"
+#include "common/base/limit.h"
 
 #define ENTRY_BYTES	64	/* charged in addition to the two strings */
 
 struct reservation {
 	RB_ENTRY(reservation)	 by_id;
 	TAILQ_ENTRY(reservation) by_age;
+	struct limit_share	 share;
 	enum id_kind		 kind;
 	char			*id, *service;
 	uint64_t		 until;		/* 0: it has not started */
@@ -22,7 +23,7 @@ struct reservation {
 struct reserved_ids {
 	RB_HEAD(reservation_tree, reservation)	 by_id;
 	TAILQ_HEAD(reservation_list, reservation) by_age;
-	struct budget				*budget;
+	struct limit				*limit;
 	uint64_t				 changes;
 };
 
@@ -45,39 +46,16 @@ find(struct reserved_ids *all, enum id_kind kind, const char *id)
 	return RB_FIND(reservation_tree, &all->by_id, &key);
 }
 
-static size_t
-cost_of(const struct reservation *r)
-{
-	return ENTRY_BYTES + strlen(r->id) + strlen(r->service);
-}
-
 static void
 release(struct reserved_ids *all, struct reservation *r)
 {
 	RB_REMOVE(reservation_tree, &all->by_id, r);
 	TAILQ_REMOVE(&all->by_age, r, by_age);
-	budget_release(all->budget, r->service, cost_of(r));
+	limit_release(&r->share);
 	all->changes++;
 	free(r->id);
 	free(r->service);
 	free(r);
-}
-
-static void
-evict(struct reserved_ids *all)
-{
-	struct reservation	*r, *next;
-	const char		*largest;
-
-	while (budget_used(all->budget) > RESERVED_IDS_BYTES) {
-		largest = budget_largest(all->budget, NULL);
-		TAILQ_FOREACH_SAFE(r, &all->by_age, by_age, next)
-			if (budget_counts_as(all->budget, r->service,
-			    largest)) {
-				release(all, r);
-				break;
-			}
-	}
 }
 
 struct reserved_ids *
@@ -86,7 +64,7 @@ reserved_ids_new(void)
 	struct reserved_ids *all = xcalloc(1, sizeof(*all));
 
 	TAILQ_INIT(&all->by_age);
-	all->budget = owner_budget_new(RESERVED_IDS_BYTES);
+	all->limit = limit_new(LIMIT_reserved_ids, RESERVED_IDS_BYTES);
 	return all;
 }
 
@@ -97,7 +75,7 @@ reserved_ids_free(struct reserved_ids *all)
 
 	TAILQ_FOREACH_SAFE(r, &all->by_age, by_age, next)
 		release(all, r);
-	budget_free(all->budget);
+	limit_free(all->limit);
 	free(all);
 }
 
@@ -115,9 +93,12 @@ reserved_ids_add(struct reserved_ids *all, enum id_kind kind, const char *id,
 	r->service = xstrdup(str_or(service, ""));
 	RB_INSERT(reservation_tree, &all->by_id, r);
 	TAILQ_INSERT_TAIL(&all->by_age, r, by_age);
-	budget_charge(all->budget, r->service, cost_of(r));
+	r->share.arg = r;
+	limit_hold(all->limit, &r->share, r->service, NULL,
+	    ENTRY_BYTES + strlen(r->id) + strlen(r->service));
 	all->changes++;
-	evict(all);
+	while (limit_used(all->limit) > RESERVED_IDS_BYTES)
+		release(all, limit_victim(all->limit));
 }
 
 const char *

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "catalogd/agent/state_queue.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 
 /* The writer gets no further state while it has this much. */
@@ -116,7 +116,7 @@ state_queue_new(struct writer *writer, writer_done_fn *done, void *arg)
 	q->done = done;
 	q->arg = arg;
 	RB_INIT(&q->waiting);
-	q->turns = fair_queue_new();
+	q->turns = limit_turns_new(LIMIT_check_results);
 	return q;
 }
 

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "catalogd/mirror/local_reads.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
@@ -517,7 +517,7 @@ local_reads_new(struct ev *ev, const struct local_reads_env *env, uint64_t seed)
 	all->ev = ev;
 	all->env = *env;
 	rng_seed(&all->rng, seed);
-	all->ready = fair_queue_new();
+	all->ready = limit_turns_new(LIMIT_mirror_responses);
 	all->turn = ev_timer_new(ev, on_turn, all);
 	return all;
 }

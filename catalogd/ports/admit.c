@@ -7,9 +7,7 @@
 #include <string.h>
 
 #include "catalogd/ports/ports_int.h"
-#include "common/base/budget.h"
-#include "common/model/owner.h"
-#include "common/privsep/condition.h"
+#include "common/base/limit.h"
 #include "common/types/limits.h"
 
 struct request {
@@ -129,18 +127,19 @@ ports_first_owner(const struct ports *all, uint16_t number)
 	return first != NULL ? first->of->owner : NULL;
 }
 
-/* Returns a new budget in which each port counts for its first owner. */
-static struct budget *
-range_budget(const struct ports *all)
+/* Returns a new limit in which each port counts for its first owner. */
+static struct limit *
+range_limit(const struct ports *all)
 {
 	const struct conf_catalog	*cat = all->env.cat;
-	struct budget			*range = owner_budget_new(0);
+	struct limit			*range;
 	const char			*owner;
 
+	range = limit_new(LIMIT_sidecar_ports, 0);
 	for (int64_t p = cat->sidecar_min_port; ports_in_range(cat, p); p++) {
-		budget_set_limit(range, budget_limit(range) + 1);
+		limit_resize(range, limit_size(range) + 1);
 		if ((owner = ports_first_owner(all, (uint16_t)p)) != NULL)
-			budget_charge(range, owner, 1);
+			limit_add(range, owner, NULL, 1);
 	}
 	return range;
 }
@@ -148,12 +147,12 @@ range_budget(const struct ports *all)
 void
 ports_report_range(const struct ports *all)
 {
-	struct budget *range;
+	struct limit *range;
 
 	if (all == NULL)
 		return;
-	condition_set_budget("sidecar_ports", range = range_budget(all));
-	budget_free(range);
+	limit_refuse(range = range_limit(all));
+	limit_free(range);
 }
 
 /*
@@ -165,7 +164,7 @@ admit_range(struct request *r)
 {
 	const struct conf_catalog	*cat = r->all->env.cat;
 	const struct claimant		*c = r->claimant;
-	struct budget			*range;
+	struct limit			*range;
 	uint64_t			 more = 0;
 	uint16_t			 port;
 
@@ -179,15 +178,13 @@ admit_range(struct request *r)
 	if (more == 0 || c->of_check || (c->listeners == 0 &&
 	    !(cat->acl.strict && cat->serve_sidecars)))
 		return;
-	range = range_budget(r->all);
-	if (budget_used_by(range, c->owner) + more > 1 &&
-	    !budget_admits(range, c->owner, more)) {
-		ports_report_range(r->all);
+	range = range_limit(r->all);
+	if (limit_used_by(range, c->owner, NULL) + more > 1 &&
+	    !limit_admits(range, c->owner, NULL, more))
 		xasprintf(&r->why, "%.200s would have too many of the ports "
 		    "from ports.sidecar_min_port to ports.sidecar_max_port; "
 		    "widen that range, or choose other ports", c->owner);
-	}
-	budget_free(range);
+	limit_free(range);
 }
 
 /* ---- requests ---- */
@@ -203,21 +200,18 @@ admit_size(struct request *r)
 	const size_t		 max = quota_scaled(PORTS_NAMED_MAX,
 				    all->env.cat->quota_multiplier);
 
-	budget_set_quota(all->named_ports, max);
+	limit_resize(all->named_ports, max);
 	if (c->listeners > has &&
-	    !budget_admits(all->listeners, c->owner, c->listeners - has)) {
-		condition_set_budget("proxy_listeners", all->listeners);
+	    !limit_admits(all->listeners, c->owner, NULL, c->listeners - has))
 		xasprintf(&r->why, "the sidecars of %.200s would have too many "
 		    "of this node's %" PRIu64 " listeners; remove sidecars or "
-		    "upstreams", c->owner, budget_limit(all->listeners));
-	} else if (c->named_ports > named && !acl_is_manager(r->acl) &&
-	    !budget_admits(all->named_ports, c->owner,
-	    c->named_ports - named)) {
-		condition_set_budget("named_ports", all->named_ports);
+		    "upstreams", c->owner, limit_size(all->listeners));
+	else if (c->named_ports > named && !acl_is_manager(r->acl) &&
+	    !limit_admits(all->named_ports, c->owner, NULL,
+	    c->named_ports - named))
 		xasprintf(&r->why, "%.200s would have too many of this node's "
 		    "named ports (limit: %zu); remove entries from Ports, or "
 		    "raise limits.quota_multiplier", c->owner, max);
-	}
 }
 
 char *

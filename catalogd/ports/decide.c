@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "catalogd/ports/ports_int.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 
 void
 ports_compete(struct port *port, struct claim *added,
@@ -99,11 +99,12 @@ decide_port(struct ports *all, struct port *port)
 static bool
 fits(const struct ports *all, const struct claimant *c)
 {
-	const uint64_t limit = budget_limit(all->listeners);
+	const uint64_t limit = limit_size(all->listeners);
 
-	return budget_admits(all->listeners, c->owner, c->listeners) ||
-	    (all->demand <= limit && (c->trusted || budget_limit_for(
-	    budget_used_by(all->listeners, c->owner) + c->listeners) <= limit));
+	return limit_allows(all->listeners, c->owner, NULL, c->listeners) ||
+	    (all->demand <= limit && (c->trusted ||
+	    limit_used_by(all->listeners, c->owner, NULL) + c->listeners <=
+	    limit - limit / 8));
 }
 
 void
@@ -124,7 +125,7 @@ ports_decide(struct ports *all)
 	TAILQ_FOREACH_SAFE(c, &all->uncharged, entry, next)
 		if (fits(all, c)) {
 			TAILQ_REMOVE(&all->uncharged, c, entry);
-			budget_charge(all->listeners, c->owner, c->listeners);
+			limit_add(all->listeners, c->owner, NULL, c->listeners);
 			c->charged = true;
 			c->version = ++all->changes;
 		}

@@ -7,6 +7,7 @@
 #include <bsd/sys/tree.h>
 
 #include "catalogd/ports/ports.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/ports/rules.h"
 
@@ -26,6 +27,7 @@ struct claim {
 struct claimant {
 	RB_ENTRY(claimant)	 node;		/* unless it is reserved */
 	TAILQ_ENTRY(claimant)	 entry;		/* in reserved or uncharged */
+	struct limit_share	 reservation;
 	char			*id, *owner, *token;
 	struct { struct claim *item; size_t n; bool set; } claims;
 	/* If an administrator has registered it, a hash of token and target. */
@@ -57,7 +59,7 @@ struct ports {
 	RB_HEAD(claimant_tree, claimant) claimants;
 	TAILQ_HEAD(claimants, claimant) reserved, uncharged;
 	LIST_HEAD(, port)	 used, dirty;
-	struct budget		*listeners, *named_ports, *reservations;
+	struct limit		*listeners, *named_ports, *reservations;
 	uint64_t		 demand;	/* for listeners, by all */
 	uint64_t		 arrivals, changes, decided, retry_at;
 	size_t			 nclaims;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "catalogd/ports/ports_int.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/model/owner.h"
 
 #define RESERVATIONS_MAX	1024
@@ -95,15 +95,17 @@ ports_insert(struct ports *all, struct claimant *c)
 		link_claim(all, &c->claims.item[i]);
 	if (is_reservation(c)) {
 		TAILQ_INSERT_TAIL(&all->reserved, c, entry);
-		budget_charge(all->reservations, c->owner, 1);
+		c->reservation.arg = c;
+		limit_hold(all->reservations, &c->reservation, c->owner, NULL,
+		    1);
 	} else
 		RB_INSERT(claimant_tree, &all->claimants, c);
 	if (c->charged)
-		budget_charge(all->listeners, c->owner, c->listeners);
+		limit_add(all->listeners, c->owner, NULL, c->listeners);
 	else if (c->listeners > 0)
 		TAILQ_INSERT_TAIL(&all->uncharged, c, entry);
 	all->demand += c->listeners;
-	budget_charge(all->named_ports, c->owner, c->named_ports);
+	limit_add(all->named_ports, c->owner, NULL, c->named_ports);
 	c->version = ++all->changes;
 }
 
@@ -115,15 +117,15 @@ extract(struct ports *all, struct claimant *c)
 		unlink_claim(all, &c->claims.item[i]);
 	if (is_reservation(c)) {
 		TAILQ_REMOVE(&all->reserved, c, entry);
-		budget_release(all->reservations, c->owner, 1);
+		limit_release(&c->reservation);
 	} else
 		RB_REMOVE(claimant_tree, &all->claimants, c);
 	if (c->charged)
-		budget_release(all->listeners, c->owner, c->listeners);
+		limit_subtract(all->listeners, c->owner, NULL, c->listeners);
 	else if (c->listeners > 0)
 		TAILQ_REMOVE(&all->uncharged, c, entry);
 	all->demand -= c->listeners;
-	budget_release(all->named_ports, c->owner, c->named_ports);
+	limit_subtract(all->named_ports, c->owner, NULL, c->named_ports);
 	all->changes++;
 }
 
@@ -173,7 +175,6 @@ ports_reserve(struct ports *all, const struct claim *claim)
 {
 	struct mesh_port	 facts = claim->use.facts;
 	struct claimant		*c;
-	const char		*largest;
 
 	if (facts.role == PORT_PUBLIC || !port_is_owned(&claim->use))
 		return;
@@ -184,13 +185,8 @@ ports_reserve(struct ports *all, const struct claim *claim)
 	c = claimant_new(claim->of->id, false, facts.owner);
 	(void)claimant_add(c, &facts);
 	ports_insert(all, c);
-	if (budget_used(all->reservations) <= RESERVATIONS_MAX)
-		return;
-	largest = budget_to_evict(all->reservations);
-	for (c = TAILQ_FIRST(&all->reserved); largest != NULL &&
-	    !budget_counts_as(all->reservations, c->owner, largest);)
-		c = TAILQ_NEXT(c, entry);
-	ports_drop(all, c);
+	if (limit_used(all->reservations) > RESERVATIONS_MAX)
+		ports_drop(all, limit_victim(all->reservations));
 }
 
 /*
@@ -466,9 +462,9 @@ ports_new(const struct ports_env *env)
 	all->env = *env;
 	TAILQ_INIT(&all->reserved);
 	TAILQ_INIT(&all->uncharged);
-	all->listeners = owner_budget_new(env->max_listeners);
-	all->named_ports = owner_budget_new(0);	/* admit.c sets the limit. */
-	all->reservations = owner_budget_new(RESERVATIONS_MAX);
+	all->listeners = limit_new(LIMIT_proxy_listeners, env->max_listeners);
+	all->named_ports = limit_new(LIMIT_named_ports, 0);
+	all->reservations = limit_new(LIMIT_reserved_ports, RESERVATIONS_MAX);
 	all->origin = ORIGIN_0_5;		/* unless there is a record */
 	all->loading = true;
 	all->changes = 1;			/* A start writes a record. */
@@ -523,8 +519,8 @@ ports_free(struct ports *all)
 	while ((c = RB_ROOT(&all->claimants)) != NULL ||
 	    (c = TAILQ_FIRST(&all->reserved)) != NULL)
 		ports_drop(all, c);
-	budget_free(all->listeners);
-	budget_free(all->named_ports);
-	budget_free(all->reservations);
+	limit_free(all->listeners);
+	limit_free(all->named_ports);
+	limit_free(all->reservations);
 	free(all);
 }

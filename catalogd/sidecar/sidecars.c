@@ -14,6 +14,7 @@
 #include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/pki/x509.h"
@@ -49,7 +50,7 @@ struct sidecars {
 	struct sidecar_env	 env;
 	struct followers	*followers;
 	struct upstreams	*upstreams;
-	struct spellings	*spellings;
+	struct limit		*spellings;
 	struct entries		 entries;	/* in the order of their IDs */
 	uint64_t		 gen;		/* the agent's, last reviewed */
 	uint64_t		 confirmed;	/* see sidecars_confirm() */
@@ -423,7 +424,7 @@ sidecars_new(const struct sidecar_env *env)
 	all->env = *env;
 	all->confirmed = ports_changes(env->agent->ports);
 	all->upstreams = upstreams_new(&all->env);
-	all->spellings = spellings_new();
+	all->spellings = limit_new(LIMIT_upstream_spellings, SPELLINGS_MAX);
 	all->followers = followers_new(env->ev, env->conf->node_name,
 	    env->conf->datacenter, &ops, all);
 	TAILQ_INIT(&all->entries);
@@ -442,7 +443,7 @@ sidecars_free(struct sidecars *all)
 	entries_free(&all->entries);
 	followers_free(all->followers);
 	upstreams_free(all->upstreams);
-	spellings_free(all->spellings);
+	limit_free(all->spellings);
 	ev_timer_free(all->timer);
 	ev_timer_free(all->tokens_timer);
 	schema_clear(&proxy_status_schema, &all->observed);

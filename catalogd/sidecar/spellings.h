@@ -10,22 +10,19 @@
 
 #define SPELLINGS_MAX	4
 
-struct spellings;
+struct limit;
 
 /*
- * Returns an allocated key for a calling service and a destination.  With fold,
- * the key ignores the letter case of the destination.
+ * Returns an allocated name for a calling service and a destination together.
+ * It ignores the letter case of the destination.
  */
-char *spellings_key(const char *caller, const char *name, bool fold);
-
-struct spellings *spellings_new(void);
-void spellings_free(struct spellings *);
+char *spellings_pair(const char *caller, const char *name);
 
 /* Call these when a sidecar starts and stops following its upstreams. */
-void spellings_add(struct spellings *, const struct sidecar *);
-void spellings_remove(struct spellings *, const struct sidecar *);
+void spellings_add(struct limit *, const struct sidecar *);
+void spellings_remove(struct limit *, const struct sidecar *);
 /* Removes the upstreams that would exceed the limit, and adds the reason. */
-void spellings_restrict(struct spellings *, struct sidecar *,
+void spellings_restrict(struct limit *, struct sidecar *,
     struct strs *problems);
 
 #endif

@@ -15,8 +15,7 @@
 #include "catalogd/sidecar/selection.h"
 #include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
-#include "common/base/budget.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
 #include "common/privsep/log_budget.h"
@@ -56,7 +55,7 @@ struct upstream {
 	const char		*filter, *caller;	/* the same */
 	struct list_reader	*reader;
 	struct table		*table;		/* NULL: it has no copy */
-	char			*use;		/* in uses, or NULL */
+	struct limit_share	 subset;
 	bool			 refused;	/* by the limit on subsets */
 };
 
@@ -82,8 +81,7 @@ struct upstreams {
 	const struct sidecar_env	*env;
 	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
 	RB_HEAD(upstream_sources, source) sources;	/* by copy */
-	/* These only count the tables of a caller, and its uses of each. */
-	struct budget			*subsets, *uses;
+	struct limit			*subsets;
 	LIST_HEAD(, upstream)		 refused;
 	struct fair_queue		*turns;	/* tables, by service */
 	struct ev_timer			*timer, *retry_timer;
@@ -400,43 +398,30 @@ table_free(struct table *t)
 static bool
 charge_subset(struct upstream *u, uint64_t copy)
 {
-	struct upstreams	*all = u->all;
-	char			*owner;
+	char	*pair, *table;
+	bool	 fits;
 
-	if (u->filter == NULL || u->use != NULL)
+	if (u->filter == NULL || limit_is_held(&u->subset))
 		return true;
-	xasprintf(&u->use, "%" PRIu64 " %d %s %s", copy,
-	    u->target->only_passing, u->target->filter_id, u->caller);
-	if (budget_used_by(all->uses, u->use) == 0) {
-		owner = spellings_key(u->caller, u->target->service, true);
-		if (budget_used_by(all->subsets, owner) < SUBSETS_MAX)
-			budget_charge(all->subsets, owner, 1);
-		else
-			str_set(&u->use, NULL);
-		free(owner);
-	}
-	if (u->use != NULL)
-		budget_charge(all->uses, u->use, 1);
-	return u->use != NULL;
+	pair = spellings_pair(u->caller, u->target->service);
+	xasprintf(&table, "%" PRIu64 " %d %s", copy, u->target->only_passing,
+	    u->target->filter_id);
+	fits = limit_take(u->all->subsets, &u->subset, pair, table, 1);
+	free(pair);
+	free(table);
+	return fits;
 }
 
 static void
 release_subset(struct upstream *u)
 {
 	struct upstreams	*all = u->all;
-	char			*owner;
+	uint64_t		 used = limit_used(all->subsets);
 
-	if (u->use == NULL)
-		return;
-	budget_release(all->uses, u->use, 1);
-	if (budget_used_by(all->uses, u->use) == 0) {
-		owner = spellings_key(u->caller, u->target->service, true);
-		budget_release(all->subsets, owner, 1);
-		free(owner);
-		if (!ev_timer_pending(all->retry_timer))
-			ev_timer_set(all->retry_timer, RETRY_MS);
-	}
-	str_set(&u->use, NULL);
+	limit_release(&u->subset);
+	if (limit_used(all->subsets) < used &&
+	    !ev_timer_pending(all->retry_timer))
+		ev_timer_set(all->retry_timer, RETRY_MS);
 }
 
 static void
@@ -573,10 +558,9 @@ upstreams_new(const struct sidecar_env *env)
 	struct upstreams *all = xcalloc(1, sizeof(*all));
 
 	all->env = env;
-	all->subsets = budget_new(0);
-	all->uses = budget_new(0);
+	all->subsets = limit_new(LIMIT_upstream_subsets, SUBSETS_MAX);
 	all->retry_timer = ev_timer_new(env->ev, on_retry, all);
-	all->turns = fair_queue_new();
+	all->turns = limit_turns_new(LIMIT_sidecar_updates);
 	all->timer = ev_timer_new(env->ev, on_turn, all);
 	return all;
 }
@@ -587,7 +571,6 @@ upstreams_free(struct upstreams *all)
 	ev_timer_free(all->timer);
 	fair_queue_free(all->turns);
 	ev_timer_free(all->retry_timer);
-	budget_free(all->subsets);
-	budget_free(all->uses);
+	limit_free(all->subsets);
 	free(all);
 }

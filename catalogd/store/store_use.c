@@ -22,7 +22,7 @@
 #define RESULT_BYTES	256
 
 struct store_use {
-	struct budget		 *budget;
+	struct limit		 *limit;
 	struct store_use	**slot;		/* NULL: its rows are gone */
 	unsigned		  refs;
 };
@@ -88,9 +88,9 @@ count(struct store_use *u, enum use_change change, const char *owner,
     size_t amount)
 {
 	if (change == USE_CHARGE)
-		budget_charge(u->budget, owner, amount);
+		limit_add(u->limit, owner, NULL, amount);
 	else
-		budget_release(u->budget, owner, amount);
+		limit_subtract(u->limit, owner, NULL, amount);
 }
 
 void
@@ -164,11 +164,11 @@ static void
 free_if_unused(struct store_use *u)
 {
 	if (u->refs > 0 ||
-	    (u->slot != NULL && budget_used(u->budget) >= KEEP_MIN))
+	    (u->slot != NULL && limit_used(u->limit) >= KEEP_MIN))
 		return;
 	if (u->slot != NULL)
 		*u->slot = NULL;
-	budget_free(u->budget);
+	limit_free(u->limit);
 	free(u);
 }
 
@@ -221,6 +221,12 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 struct store_use *
 store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 {
+	static const enum limit_id ids[] = {
+		[STORE_USE_SERVICES] = LIMIT_node_services,
+		[STORE_USE_CHECKS] = LIMIT_node_checks,
+		[STORE_USE_EXTERNAL] = LIMIT_external_bytes,
+		[STORE_USE_QUERIES] = LIMIT_prepared_queries
+	};
 	struct node_row		 *n = node_find(s, node);
 	struct store_use	**slot = &s->external_use;
 	struct store_use	 *u;
@@ -235,7 +241,7 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 	}
 	if ((u = *slot) == NULL) {
 		*slot = u = xcalloc(1, sizeof(*u));
-		u->budget = budget_new(0);
+		u->limit = limit_new(ids[kind], 0);
 		u->slot = slot;
 		charge_rows(s, kind, n);
 	}
@@ -250,8 +256,8 @@ store_use_drop(struct store_use *u)
 	free_if_unused(u);
 }
 
-struct budget *
-store_use_budget(const struct store_use *u)
+struct limit *
+store_use_limit(const struct store_use *u)
 {
-	return u->budget;
+	return u->limit;
 }

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 
 struct health_check;
 struct node;
@@ -34,7 +34,7 @@ enum store_use_kind {
 struct store_use *store_use_get(struct store *, enum store_use_kind,
     const char *node);
 void store_use_drop(struct store_use *);
-struct budget *store_use_budget(const struct store_use *);
+struct limit *store_use_limit(const struct store_use *);
 
 /* The node may be NULL. */
 bool store_use_is_external(const struct node *);

@@ -7,8 +7,8 @@
 
 #include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
-#include "common/base/budget.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
 #include "common/types/names.h"
@@ -20,12 +20,11 @@
 				   lower than those of servers */
 
 struct old {
-	TAILQ_ENTRY(old)	 entry;		/* the last used first */
+	TAILQ_ENTRY(old)	 entry;
 	struct wbuf		 key, body;	/* no body: no server has
 						   answered it */
 	char			*token, *dc;	/* of the question */
-	char			 owner[17];	/* a hash of the token */
-	uint64_t		 weight;	/* charged to it */
+	struct limit_share	 share;		/* of a hash of the token */
 	uint64_t		 at;
 	uint64_t		 used_ms;	/* of the last request */
 	bool			 led;		/* and servers had a leader since */
@@ -36,7 +35,7 @@ struct old {
 
 struct health {
 	TAILQ_HEAD(olds, old)	 olds;
-	struct budget		*use;		/* their weights */
+	struct limit		*use;		/* their weights */
 	size_t			 n, bytes;
 	char			*dc;
 	uint64_t		 until;		/* the latest of theirs */
@@ -48,7 +47,7 @@ health_new(const char *dc)
 	struct health	*h = xcalloc(1, sizeof(*h));
 
 	h->dc = xstrdup(dc);
-	h->use = budget_new(BYTES_MAX);
+	h->use = limit_new(LIMIT_cached_health, BYTES_MAX);
 	TAILQ_INIT(&h->olds);
 	return h;
 }
@@ -57,7 +56,7 @@ static void
 old_free(struct health *h, struct old *o)
 {
 	TAILQ_REMOVE(&h->olds, o, entry);
-	budget_release(h->use, o->owner, o->weight);
+	limit_release(&o->share);
 	h->n--;
 	h->bytes -= o->key.len + o->body.len;
 	wb_free(&o->key);
@@ -74,7 +73,7 @@ health_free(struct health *h)
 
 	while ((o = TAILQ_FIRST(&h->olds)) != NULL)
 		old_free(h, o);
-	budget_free(h->use);
+	limit_free(h->use);
 	free(h->dc);
 	free(h);
 }
@@ -124,6 +123,24 @@ write_key(const struct service_request *q, struct wbuf *key)
 	schema_encode_lean(&service_request_schema, &bare, key);
 }
 
+/*
+ * Makes an entry the last to be evicted.  The cache has two bounds, so an entry
+ * counts by the one it uses more of.
+ */
+static void
+weigh(struct health *h, struct old *o)
+{
+	size_t	weight = o->key.len + o->body.len;
+	char	owner[17];
+
+	(void)snprintf(owner, sizeof(owner), "%llx",
+	    (unsigned long long)hash_bytes(o->token, strlen(o->token), 0));
+	o->share.arg = o;
+	if (weight < BYTES_MAX / ANSWERS_MAX)
+		weight = BYTES_MAX / ANSWERS_MAX;
+	limit_hold(h->use, &o->share, owner, NULL, weight);
+}
+
 static struct old *
 find(struct health *h, const struct wbuf *key, uint64_t now)
 {
@@ -136,20 +153,8 @@ find(struct health *h, const struct wbuf *key, uint64_t now)
 	if (o == NULL)
 		return NULL;
 	o->used_ms = now;
-	TAILQ_REMOVE(&h->olds, o, entry);
-	TAILQ_INSERT_HEAD(&h->olds, o, entry);
+	weigh(h, o);
 	return o;
-}
-
-/* The cache has two bounds, so an entry counts by the one it uses more of. */
-static void
-weigh(struct health *h, struct old *o)
-{
-	budget_release(h->use, o->owner, o->weight);
-	o->weight = o->key.len + o->body.len;
-	if (o->weight < BYTES_MAX / ANSWERS_MAX)
-		o->weight = BYTES_MAX / ANSWERS_MAX;
-	budget_charge(h->use, o->owner, o->weight);
 }
 
 /* The one with that key, which is taken. */
@@ -168,8 +173,6 @@ get(struct health *h, const struct service_request *q, struct wbuf *key,
 	o->used_ms = now;
 	o->token = xstrdup(str_or(q->token, ""));
 	o->dc = xstrdup(str_or(q->datacenter, ""));
-	(void)snprintf(o->owner, sizeof(o->owner), "%llx",
-	    (unsigned long long)hash_bytes(o->token, strlen(o->token), 0));
 	wb_init(&o->body, 0);
 	weigh(h, o);
 	TAILQ_INSERT_HEAD(&h->olds, o, entry);
@@ -185,15 +188,11 @@ get(struct health *h, const struct service_request *q, struct wbuf *key,
 static void
 make_room(struct health *h, uint64_t now)
 {
-	const char	*owner;
 	struct old	*o;
 
 	while (h->n > ANSWERS_MAX || h->bytes > BYTES_MAX) {
-		owner = budget_to_evict(h->use);
-		o = TAILQ_LAST(&h->olds, olds);
-		while (owner != NULL && o->used_ms + IDLE_MS >= now &&
-		    strcmp(o->owner, owner) != 0)
-			o = TAILQ_PREV(o, olds, entry);
+		if ((o = limit_oldest(h->use))->used_ms + IDLE_MS >= now)
+			o = limit_victim(h->use);
 		old_free(h, o);
 	}
 }

@@ -14,7 +14,6 @@ struct owner {
 	RB_ENTRY(owner)	 by_name;
 	RB_ENTRY(owner)	 by_use;
 	const char	*name;		/* points to text, except in a key */
-	size_t		 len;		/* a key's name can be longer */
 	uint64_t	 used;
 	char		 text[];
 };
@@ -26,16 +25,12 @@ struct budget {
 	struct use_tree		 uses;
 	uint64_t		 limit;
 	uint64_t		 used;
-	const char		*suffix;	/* see budget_new_merged() */
 };
 
 static int
 name_cmp(const struct owner *a, const struct owner *b)
 {
-	int	 order;
-
-	order = memcmp(a->name, b->name, a->len < b->len ? a->len : b->len);
-	return order != 0 ? order : (a->len > b->len) - (a->len < b->len);
+	return strcmp(a->name, b->name);
 }
 
 static int
@@ -51,21 +46,11 @@ RB_GENERATE_INTERNAL(name_tree, owner, by_name, name_cmp,
 RB_GENERATE_INTERNAL(use_tree, owner, by_use, use_cmp,
     static __attribute__((unused)))
 
-static struct owner
-key_of(const struct budget *b, const char *name)
-{
-	size_t	 len = strlen(name), n = strlen(b->suffix);
-
-	if (len > n && strcmp(name + len - n, b->suffix) == 0)
-		len -= n;
-	return (struct owner){ .name = name, .len = len };
-}
-
 static struct owner *
 find_owner(const struct budget *b, const char *name)
 {
 	struct name_tree	 names = b->names;
-	struct owner		 key = key_of(b, name);
+	struct owner		 key = { .name = name };
 
 	return RB_FIND(name_tree, &names, &key);
 }
@@ -88,18 +73,11 @@ open_part(const struct budget *b)
 struct budget *
 budget_new(uint64_t limit)
 {
-	return budget_new_merged(limit, "");
-}
-
-struct budget *
-budget_new_merged(uint64_t limit, const char *suffix)
-{
 	struct budget	*b = xcalloc(1, sizeof(*b));
 
 	RB_INIT(&b->names);
 	RB_INIT(&b->uses);
 	b->limit = limit;
-	b->suffix = suffix;
 	return b;
 }
 
@@ -173,10 +151,9 @@ budget_charge(struct budget *b, const char *owner, uint64_t amount)
 	if ((o = find_owner(b, owner)) != NULL)
 		RB_REMOVE(use_tree, &b->uses, o);
 	else {
-		len = key_of(b, owner).len;
+		len = strlen(owner);
 		o = xcalloc(1, sizeof(*o) + len + 1);
 		o->name = memcpy(o->text, owner, len);
-		o->len = len;
 		RB_INSERT(name_tree, &b->names, o);
 	}
 	o->used += amount;
@@ -222,20 +199,6 @@ budget_to_evict(const struct budget *b)
 	return o != NULL && o->used > b->used / 16 ? o->name : NULL;
 }
 
-bool
-budget_counts_as(const struct budget *b, const char *name, const char *owner)
-{
-	size_t	 len = key_of(b, name).len;
-
-	return strncmp(name, owner, len) == 0 && owner[len] == '\0';
-}
-
-uint64_t
-budget_limit(const struct budget *b)
-{
-	return b->limit;
-}
-
 uint64_t
 budget_used(const struct budget *b)
 {
@@ -248,10 +211,4 @@ budget_used_by(const struct budget *b, const char *owner)
 	const struct owner	*o = find_owner(b, owner);
 
 	return o == NULL ? 0 : o->used;
-}
-
-bool
-budget_pressed(const struct budget *b)
-{
-	return b->used >= open_part(b);
 }

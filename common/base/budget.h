@@ -5,7 +5,7 @@
  * the unit of the amounts.
  *
  * The module is pure.  Its results depend only on what each owner uses now, so
- * servers that hold the same data agree on them.
+ * servers that hold the same data agree on them.  Use it through limit.h.
  */
 #ifndef COMMON_BASE_BUDGET_H
 #define COMMON_BASE_BUDGET_H
@@ -16,8 +16,6 @@
 struct budget;
 
 struct budget *budget_new(uint64_t limit);
-/* Here NAME with the suffix counts as NAME.  The suffix must be static. */
-struct budget *budget_new_merged(uint64_t limit, const char *suffix);
 void budget_free(struct budget *);
 void budget_set_limit(struct budget *, uint64_t limit);
 /* Returns the smallest limit under which a single owner can use this much. */
@@ -52,13 +50,7 @@ const char *budget_largest(const struct budget *, uint64_t *amount);
  * the oldest entry of all goes, so that many small owners lose nothing new.
  */
 const char *budget_to_evict(const struct budget *);
-/* Is the name charged to an owner that one of these two functions returned? */
-bool budget_counts_as(const struct budget *, const char *name,
-    const char *owner);
-uint64_t budget_limit(const struct budget *);
 uint64_t budget_used(const struct budget *);
 uint64_t budget_used_by(const struct budget *, const char *owner);
-/* Is at least 7/8 of the limit in use? */
-bool budget_pressed(const struct budget *);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/budget.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/owner.h"
@@ -57,12 +56,6 @@ owner_of_token(struct owner_name *o, const char *accessor)
 		(void)snprintf(o->text, sizeof(o->text), "token %.*s",
 		    OWNER_SUBJECT_LEN, accessor);
 	return o->text;
-}
-
-struct budget *
-owner_budget_new(uint64_t limit)
-{
-	return budget_new_merged(limit, SIDECAR_SUFFIX);
 }
 
 uint64_t

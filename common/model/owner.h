@@ -1,5 +1,5 @@
 /*
- * The owner of a registration or a request, as the name by which budgets know
+ * The owner of a registration or a request, as the name by which limits know
  * it.
  */
 #ifndef COMMON_MODEL_OWNER_H
@@ -10,7 +10,6 @@
 
 #include "common/types/limits.h"
 
-struct budget;
 struct health_check;
 
 /* The tokens of one login subject share this many bytes of their accessors. */
@@ -34,12 +33,6 @@ const char *owner_of_check(struct owner_name *, const struct health_check *);
  * in.  All callers without an accessor are one owner too.
  */
 const char *owner_of_token(struct owner_name *, const char *accessor);
-
-/*
- * Returns a new budget that is charged by the plain names of services.  As
- * above, a sidecar with the default name belongs to its service.
- */
-struct budget *owner_budget_new(uint64_t limit);
 
 /* Hashes a secret so that its spellings in upper and lower case are equal. */
 uint64_t owner_hash_token(const void *secret, size_t len, uint64_t salt);

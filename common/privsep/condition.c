@@ -87,19 +87,6 @@ condition_set(enum condition_kind kind, const char *subject, const char *fmt,
 }
 
 void
-condition_set_budget(const char *name, const struct budget *b)
-{
-	uint64_t	 used;
-	const char	*owner = budget_largest(b, &used);
-
-	if (owner == NULL || budget_limit(b) == 0)
-		return;
-	condition_set(CONDITION_BUDGET_PRESSURE, name,
-	    "Its largest user is %s, with %.0f%% of it.", owner,
-	    100.0 * (double)used / (double)budget_limit(b));
-}
-
-void
 condition_clear(enum condition_kind kind, const char *subject)
 {
 	struct held	**at = &held[kind];

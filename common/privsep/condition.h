@@ -12,7 +12,6 @@
 #ifndef COMMON_PRIVSEP_CONDITION_H
 #define COMMON_PRIVSEP_CONDITION_H
 
-#include "common/base/budget.h"
 #include "common/types/condition.h"
 
 enum condition_kind {
@@ -37,11 +36,6 @@ enum condition_kind {
  */
 void condition_set(enum condition_kind, const char *subject, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
-/*
- * Sets budget-pressure with the budget's largest owner.  Call it whenever the
- * budget causes a refusal or an eviction.
- */
-void condition_set_budget(const char *name, const struct budget *);
 /* Clears a condition if it is set.  A NULL subject stands for all subjects. */
 void condition_clear(enum condition_kind, const char *subject);
 

@@ -6,7 +6,6 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/lifecycle.h"
-#include "common/privsep/condition.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -59,18 +58,19 @@ add(const struct acl *acl, const char *name, size_t n, bool with_check)
 	return rc;
 }
 
-static void
-assert_blamed(const char *budget, const char *owner)
-{
-	struct condition_report	 r = { 0 };
-	size_t			 i, n = 0;
+static char	blame[512];
 
-	conditions_list(&r, UINT64_MAX / 2);
-	for (i = 0; i < r.conditions.n; i++)
-		n += strcmp(r.conditions.item[i].subject, budget) == 0 &&
-		    strstr(r.conditions.item[i].evidence, owner) != NULL;
-	ck_assert_uint_eq(n, 1);
-	schema_clear(&condition_report_schema, &r);
+static void
+on_pressure(const char *name, const char *evidence)
+{
+	(void)snprintf(blame, sizeof(blame), "%s: %s", name, evidence);
+}
+
+static void
+assert_blamed(const char *limit, const char *owner)
+{
+	ck_assert_ptr_eq(strstr(blame, limit), blame);
+	ck_assert_ptr_nonnull(strstr(blame, owner));
 }
 
 START_TEST(the_quota_of_services_refuses_only_the_largest_owner)
@@ -78,7 +78,8 @@ START_TEST(the_quota_of_services_refuses_only_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->service_budget, "service ads",
+	limits_notify(on_pressure);
+	limit_add(agent->service_limit, "service ads", NULL,
 	    QUOTA_NODE_SERVICES - 1);
 	ck_assert_int_eq(add(acl, "ads", 1, false), 0);
 	ck_assert_int_eq(add(acl, "ads", 2, false), -1);
@@ -96,7 +97,8 @@ START_TEST(the_quota_of_checks_refuses_only_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->check_budget, "service ads",
+	limits_notify(on_pressure);
+	limit_add(agent->check_limit, "service ads", NULL,
 	    QUOTA_NODE_CHECKS - 1);
 	ck_assert_int_eq(add(acl, "ads", 1, true), 0);
 	ck_assert_int_eq(add(acl, "ads", 2, true), -1);
@@ -116,7 +118,8 @@ START_TEST(a_rename_gives_no_room_to_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->check_budget, "service ads", QUOTA_NODE_CHECKS);
+	limits_notify(on_pressure);
+	limit_add(agent->check_limit, "service ads", NULL, QUOTA_NODE_CHECKS);
 	ck_assert_int_eq(add(acl, "ads1", 1, true), 0);
 	/* This has the same ID, and would take the check along. */
 	ck_assert_int_eq(add(acl, "ads", 11, false), -1);
@@ -136,16 +139,16 @@ START_TEST(a_sidecar_and_its_checks_belong_to_the_destination)
 	    "\"Proxy\":{\"DestinationServiceName\":\"web\"}}", false, 0, err,
 	    sizeof(err)), 0);
 	ck_assert_uint_eq(
-	    budget_used_by(agent->service_budget, "service web"), 1);
+	    limit_used_by(agent->service_limit, "service web", NULL), 1);
 	ck_assert_uint_eq(
-	    budget_used_by(agent->check_budget, "service web"), 1);
+	    limit_used_by(agent->check_limit, "service web", NULL), 1);
 	ck_assert_int_eq(register_service(agent, "{\"Name\":\"p\"}", false, 0,
 	    err, sizeof(err)), 0);
 	ck_assert_uint_eq(
-	    budget_used_by(agent->service_budget, "service p"), 1);
+	    limit_used_by(agent->service_limit, "service p", NULL), 1);
 	ck_assert_uint_eq(
-	    budget_used_by(agent->check_budget, "service p"), 1);
-	ck_assert_uint_eq(budget_used(agent->check_budget), 1);
+	    limit_used_by(agent->check_limit, "service p", NULL), 1);
+	ck_assert_uint_eq(limit_used(agent->check_limit), 1);
 	agent_free(agent);
 	effects_clear(&effects);
 }
@@ -212,6 +215,7 @@ START_TEST(a_write_waits_neither_for_the_disk_nor_the_sync_of_another_token)
 	struct agent_api	*api;
 	int			 ads = 0, web = 0;
 
+	limits_notify(on_pressure);
 	agent = agent_make(&effects);
 	agent->ops.stage_service = no_stage;
 	agent->node_in_sync = true;

@@ -525,38 +525,6 @@ START_TEST(aliases_of_one_node_and_token_share_a_query)
 }
 END_TEST
 
-START_TEST(remote_aliases_share_half_of_the_rate_limit_in_turns)
-{
-	struct far		 f = { 0 };
-	struct alias_ops	 ops = { far_call, far_cancel, &f, far_now,
-				    far_changed, &f };
-	struct effects		 e;
-	struct agent		*a = agent_make(&e);
-	struct aliases		*as = aliases_new(a, &ops);
-	char			 json[128];
-
-	a->cat.rates = (struct conf_rates){ .rpc_rate = 2, .rpc_burst = 10 };
-	register_many(a, "ads", 0, "");
-	for (int i = 0; i < 50; i++) {
-		(void)snprintf(json, sizeof(json), "{\"Name\":\"%d\","
-		    "\"ServiceID\":\"ads\",\"AliasNode\":\"node2\","
-		    "\"Token\":\"t%d\"}", i, i);
-		register_check(a, json, 0, err, sizeof(err));
-	}
-	ck_assert_uint_eq(aliases_run(as, 0), SEC);
-	ck_assert_int_eq(f.n, 5);
-	register_many(a, "web", 1, "\"AliasNode\":\"node2\",\"Token\":\"w\"");
-	aliases_run(as, 2 * SEC);
-	ck_assert_int_eq(f.n, 7);
-	ck_assert_str_eq(f.token, "w");
-	free(f.method);
-	free(f.token);
-	effects_clear(&e);
-	aliases_free(as);
-	agent_free(a);
-}
-END_TEST
-
 UNIT_MAIN("catalogd_alias",
     alias_shows_the_worst_of_service_and_node,
     alias_of_nothing_passes,
@@ -569,5 +537,4 @@ UNIT_MAIN("catalogd_alias",
     alias_of_another_node_is_followed,
     another_node_is_asked_with_the_checks_token,
     alias_that_was_gone_is_asked_for_at_once,
-    aliases_of_one_node_and_token_share_a_query,
-    remote_aliases_share_half_of_the_rate_limit_in_turns)
+    aliases_of_one_node_and_token_share_a_query)

@@ -4,7 +4,7 @@
 #include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/lifecycle.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/codec/msgpack.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -153,7 +153,7 @@ END_TEST
 START_TEST(defaults_count_in_the_quota_of_their_owner)
 {
 	setup(2);
-	budget_charge(agent->service_budget, "service ads",
+	limit_add(agent->service_limit, "service ads", NULL,
 	    QUOTA_NODE_SERVICES - 300);
 	for (size_t i = 0; i < 3; i++)
 		respond(i, LARGE);

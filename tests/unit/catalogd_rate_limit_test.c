@@ -108,7 +108,7 @@ START_TEST(no_interval_has_more_calls_than_rate_and_burst_allow)
 			within &= n - i <= 20 + (now - passed_ms[i]) / 80;
 	}
 	ck_assert(within);
-	ck_assert_uint_gt(l.agent.exceeded, 0);
+	ck_assert_uint_gt(limit_refusals(l.agent), 0);
 	rate_limits_clear(&l);
 }
 END_TEST

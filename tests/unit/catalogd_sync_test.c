@@ -483,7 +483,7 @@ START_TEST(unknown_rows_are_removed_in_the_turns_of_their_service)
 		c->service_name = xstrdup(c->service_id);
 	}
 	full(&b, &h);
-	ck_assert_uint_eq(budget_used(b.a->check_budget), 0);
+	ck_assert_uint_eq(limit_used(b.a->check_limit), 0);
 	answer_ok(&b);
 	body(&b, &deregister_request_schema, &r);
 	ck_assert_str_eq(r.check_id, "c9");
@@ -505,7 +505,7 @@ START_TEST(tags_from_the_server_need_room_for_their_copies_in_checks)
 	held_node(&h, &b);
 	register_service(b.a, "{\"Name\":\"ads\",\"EnableTagOverride\":true,"
 	    "\"Check\":{\"TTL\":\"1h\"}}", false, 0, err, sizeof(err));
-	budget_charge(b.a->check_budget, "service ads", QUOTA_NODE_CHECKS - 2);
+	limit_add(b.a->check_limit, "service ads", NULL, QUOTA_NODE_CHECKS - 2);
 	s = held_service(&h, &b, "ads");
 	strs_add(&s->tags, memset(tag, 't', sizeof(tag) - 1));
 	full(&b, &h);

@@ -37,7 +37,6 @@ START_TEST(largest_owner_is_refused_and_a_bystander_is_not)
 
 	budget_charge(b, "web", 500);
 	ck_assert_uint_eq(take_all(b, "ads"), 900);
-	ck_assert(budget_pressed(b));
 	ck_assert_str_eq(budget_largest(b, NULL), "ads");
 	ck_assert(budget_admits(b, "web", 100));
 	ck_assert(budget_admits(b, "new", 100));
@@ -134,28 +133,7 @@ START_TEST(accounts_stay_right_under_random_operations)
 }
 END_TEST
 
-START_TEST(merged_names_are_one_owner)
-{
-	struct budget	*b = budget_new_merged(1600, "-proxy");
-
-	budget_charge(b, "web", 100);
-	budget_charge(b, "ads-proxy", 700);
-	ck_assert_uint_eq(take_all(b, "ads"), 1300);
-	ck_assert(!budget_admits(b, "ads-proxy", 1));
-	ck_assert(budget_admits(b, "web", 50));
-	ck_assert_str_eq(budget_largest(b, NULL), "ads");
-	ck_assert(budget_counts_as(b, "ads-proxy", "ads"));
-	ck_assert(!budget_counts_as(b, "ad", "ads"));
-	ck_assert(!budget_counts_as(b, "ads-proxy-proxy", "ads"));
-	ck_assert_uint_eq(budget_used_by(b, "-proxy"), 0);
-	budget_release(b, "ads-proxy", 700);
-	ck_assert_uint_eq(budget_used_by(b, "ads"), 600);
-	budget_free(b);
-}
-END_TEST
-
 UNIT_MAIN("common_budget",
-    merged_names_are_one_owner,
     single_owner_gets_what_the_limit_was_made_for,
     largest_owner_is_refused_and_a_bystander_is_not,
     two_large_owners_leave_room_for_a_small_one,

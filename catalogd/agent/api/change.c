@@ -15,7 +15,6 @@
 #include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/defaults_query.h"
 #include "common/net/writer.h"
-#include "common/privsep/condition.h"
 
 /* Bounds on the requests that wait for the disk. */
 #define CHANGES_MAX		8192
@@ -26,7 +25,7 @@
 struct changes {
 	struct agent_change	*writing;	/* or NULL */
 	struct fair_queue	*queue;		/* those that wait behind it */
-	struct budget		*budget;
+	struct limit		*limit;
 };
 
 /* A caller that waits for the disk, and then for the servers. */
@@ -38,6 +37,7 @@ struct write_wait {
 
 struct agent_change {
 	struct fair_item	 item;
+	struct limit_share	 share;
 	const struct api_change	*kind;
 	struct api_request	 request;	/* owns its body and ACL */
 	struct agent_caller	 caller;
@@ -164,11 +164,8 @@ caller_name(const char *by)
 static void
 change_free(struct agent_change *c)
 {
-	struct agent_api	*api = c->request.api;
-
 	fair_queue_remove(&c->item);
-	budget_release(api->changes->budget, caller_name(c->by),
-	    cost_of(&c->request));
+	limit_release(&c->share);
 	if (c->wait != NULL)
 		c->wait->change = NULL;
 	schema_clear(c->request.schema, c->request.body);
@@ -197,7 +194,8 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	r->owner = NULL;
 	c->wait = api_wait(r, &write_kind, AGENT_NEVER);
 	c->wait->change = c;
-	budget_charge(api->changes->budget, caller_name(c->by), cost_of(r));
+	limit_hold(api->changes->limit, &c->share, caller_name(c->by), NULL,
+	    cost_of(r));
 	if (api->changes->writing == NULL)
 		api->changes->writing = c;
 	else
@@ -211,11 +209,9 @@ api_change(struct api_request *r, const struct api_change *kind)
 	struct agent_api	*api = r->api;
 	int			 rc = 1;
 
-	if (!budget_admits(api->changes->budget, caller_name(api->agent->by),
-	    cost_of(r))) {
-		condition_set_budget("agent_writes", api->changes->budget);
+	if (!limit_admits(api->changes->limit, caller_name(api->agent->by),
+	    NULL, cost_of(r)))
 		return fail_to_store(r, kind, WRITER_EFULL);
-	}
 	if (api->changes->writing == NULL && (rc = stage(r, kind)) == -1)
 		return -1;
 	if (rc == 0)
@@ -289,8 +285,8 @@ void
 api_changes_init(struct agent_api *api)
 {
 	api->changes = xcalloc(1, sizeof(*api->changes));
-	api->changes->queue = fair_queue_new();
-	api->changes->budget = budget_new(budget_limit_for(CHANGE_BYTES_MAX));
+	api->changes->queue = limit_turns_new(LIMIT_agent_changes);
+	api->changes->limit = limit_new(LIMIT_agent_writes, CHANGE_BYTES_MAX);
 }
 
 void
@@ -300,6 +296,6 @@ api_changes_free(struct agent_api *api)
 	    api->changes->writing = next_change(api))
 		change_free(api->changes->writing);
 	fair_queue_free(api->changes->queue);
-	budget_free(api->changes->budget);
+	limit_free(api->changes->limit);
 	free(api->changes);
 }

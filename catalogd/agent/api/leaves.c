@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "catalogd/agent/api/leaves.h"
-#include "common/base/budget.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/pki/identity.h"
 #include "common/pki/x509.h"
 #include "common/query/query_loop.h"
@@ -37,7 +37,7 @@ struct leaf {
 	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
 	uint64_t		 renew_ms, used_ms;
-	bool			 awaited;	/* see leaf_make_room() */
+	struct limit_share	 share;		/* during leaf_make_room() */
 	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
 
@@ -195,24 +195,6 @@ leaf_touch(struct agent_api *api, struct leaf *l, uint64_t now)
 }
 
 /*
- * Returns the least recently used certificate that is idle or belongs to the
- * token that has the most.
- */
-static struct leaf *
-leaf_to_evict(struct agent_api *api, const struct budget *users, uint64_t now)
-{
-	const char	*largest = budget_to_evict(users);
-	struct leaf	*l;
-
-	TAILQ_FOREACH_REVERSE(l, &api->leaves->all, leaf_list, entry)
-		if (!l->awaited && (largest == NULL ||
-		    l->used_ms + IDLE_MS < now ||
-		    strcmp(l->owner, largest) == 0))
-			break;
-	return l;
-}
-
-/*
  * Makes room for one more certificate.  Those that a request waits on neither
  * count nor go, because the request would have them signed again at once.  The
  * limits on requests bound their number.
@@ -220,27 +202,29 @@ leaf_to_evict(struct agent_api *api, const struct budget *users, uint64_t now)
 static void
 leaf_make_room(struct agent_api *api, uint64_t now)
 {
-	struct budget		*users;
+	struct limit		*users;
 	struct leaf_wait	*w;
 	struct leaf		*l;
 
-	TAILQ_FOREACH(l, &api->leaves->all, entry)
-		l->awaited = false;
+	users = limit_new(LIMIT_cached_certificates,
+	    KEPT_MAX + api->agent->nservices);
+	TAILQ_FOREACH_REVERSE(l, &api->leaves->all, leaf_list, entry) {
+		l->share.arg = l;
+		limit_hold(users, &l->share, l->owner, NULL, 1);
+	}
 	TAILQ_FOREACH(w, &api->leaves->waits, entry)
 		if ((l = leaf_find(api, w->leaf.service,
 		    w->base.secret)) != NULL)
-			l->awaited = true;
-
-	users = budget_new(KEPT_MAX + api->agent->nservices);
-	TAILQ_FOREACH(l, &api->leaves->all, entry)
-		if (!l->awaited)
-			budget_charge(users, l->owner, 1);
-	while (budget_used(users) >= budget_limit(users) &&
-	    (l = leaf_to_evict(api, users, now)) != NULL) {
-		budget_release(users, l->owner, 1);
+			limit_release(&l->share);
+	while (limit_used(users) >= limit_size(users)) {
+		if ((l = limit_oldest(users))->used_ms + IDLE_MS >= now)
+			l = limit_victim(users);
+		limit_release(&l->share);
 		leaf_free(api, l);
 	}
-	budget_free(users);
+	TAILQ_FOREACH(l, &api->leaves->all, entry)
+		limit_release(&l->share);
+	limit_free(users);
 }
 
 /* Takes what was issued. */

@@ -200,26 +200,22 @@ user_events_at(const struct user_events *l, size_t i)
 	return &l->item[i];
 }
 
-/*
- * If no name has more than an eighth of the list, the oldest event goes.  A
- * name's few recent events would otherwise yield to old ones of unique names.
- */
 static void
 evict(struct user_events *l)
 {
-	struct budget	*b = budget_new(USER_EVENT_RING);
-	const char	*name;
-	uint64_t	 most;
-	size_t		 i;
+	struct limit_share	 shares[USER_EVENT_RING] = { 0 };
+	struct limit		*names = limit_new(LIMIT_user_events, l->n);
+	size_t			 i;
 
-	for (i = 0; i < l->n; i++)
-		budget_charge(b, str_or(l->item[i].name, ""), 1);
-	name = budget_largest(b, &most);
-	i = 0;
-	while (most > USER_EVENT_RING / 8 &&
-	    strcmp(str_or(l->item[i].name, ""), name) != 0)
-		i++;
-	budget_free(b);
+	for (i = 0; i < l->n; i++) {
+		shares[i].arg = &l->item[i];
+		limit_hold(names, &shares[i], str_or(l->item[i].name, ""), NULL,
+		    1);
+	}
+	i = (size_t)((struct user_event *)limit_victim(names) - l->item);
+	for (size_t k = 0; k < l->n; k++)
+		limit_release(&shares[k]);
+	limit_free(names);
 	schema_clear(&user_event_schema, &l->item[i]);
 	memmove(&l->item[i], &l->item[i + 1], (--l->n - i) * sizeof(*l->item));
 }

@@ -23,8 +23,8 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
-#include "common/base/rate_budget.h"
 #include "common/model/owner.h"
 #include "common/privsep/condition.h"
 
@@ -42,7 +42,7 @@ struct ca_lead {
 	struct server	*srv;
 	struct ev_timer	*timer;
 	uint64_t	 wait_ms;	/* an entry is on its way, until then */
-	struct rate_budget *signing;
+	struct limit	*signing;
 	bool		 told, told_provider;
 };
 
@@ -52,7 +52,7 @@ lead_of(struct server *srv)
 	if (srv->ca_lead == NULL) {
 		srv->ca_lead = xcalloc(1, sizeof(*srv->ca_lead));
 		srv->ca_lead->srv = srv;
-		srv->ca_lead->signing = rate_budget_new();
+		srv->ca_lead->signing = limit_new(LIMIT_csr_max_per_second, 0);
 	}
 	return srv->ca_lead;
 }
@@ -67,13 +67,11 @@ ca_admits(struct server *srv, const struct ca_options *o, struct reply *r)
 
 	if (o->per_second == 0 || rate > RATE_MAX)
 		return true;
-	rate_budget_set(l->signing, rate, (uint64_t)rate, now);
-	if (rate_budget_take(l->signing, owner_of_token(&owner,
+	limit_set_rate(l->signing, rate, (uint64_t)rate, now);
+	limit_mute(l->signing, r->acl == NULL);
+	if (limit_take_call(l->signing, owner_of_token(&owner,
 	    r->acl == NULL ? NULL : acl_accessor(r->acl)), now))
 		return true;
-	if (r->acl != NULL)
-		condition_set_budget("csr_max_per_second",
-		    rate_budget_recent(l->signing, now));
 	reply_error(r, "Rate limit reached, try again later");
 	return false;
 }
@@ -445,7 +443,7 @@ ca_lead_free(struct server *srv)
 	secondary_set_established(srv, false);
 	if (srv->ca_lead != NULL) {
 		ev_timer_free(srv->ca_lead->timer);
-		rate_budget_free(srv->ca_lead->signing);
+		limit_free(srv->ca_lead->signing);
 	}
 	free(srv->ca_lead);
 	srv->ca_lead = NULL;

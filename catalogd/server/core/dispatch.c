@@ -39,6 +39,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/entries/config_entry.h"
 #include "common/query/query_wait.h"
@@ -646,7 +647,7 @@ dispatch_init(struct server *srv)
 	for (i = 0; i < NELEM(srv->list); i++)
 		TAILQ_INIT(&srv->list[i]);
 	for (i = 0; i < NELEM(srv->queue); i++)
-		srv->queue[i] = fair_queue_new();
+		srv->queue[i] = limit_turns_new(LIMIT_server_calls);
 	srv->turn = ev_timer_new(srv->ev, calls_turn, srv);
 }
 

@@ -5,13 +5,11 @@
 
 #include "catalogd/server/core/quota_use.h"
 #include "catalogd/server/core/state.h"
-#include "common/privsep/condition.h"
 
 struct reservation {
 	struct reservation	*next;
 	struct store_use	*use;		/* a reference */
-	char			*owner;
-	size_t			 amount;
+	struct limit_share	 share;
 };
 
 static const struct {
@@ -45,22 +43,21 @@ quota_reserve(struct server *srv, enum quota_id id, enum store_use_kind kind,
 {
 	struct store_use	*use = store_use_get(srv->store, kind, node);
 	struct reservation	*r;
-	struct budget		*b;
+	struct limit		*b;
 
 	if (use == NULL)
 		return true;
-	b = store_use_budget(use);
-	budget_set_quota(b, quota_max(srv, id));
-	limit_peak_note(&srv->quota_use[id], budget_used(b), ev_now(srv->ev));
-	if (!budget_admits(b, owner, amount)) {
+	b = store_use_limit(use);
+	limit_resize(b, quota_max(srv, id));
+	limit_peak_note(&srv->quota_use[id], limit_used(b), ev_now(srv->ev));
+	if (!limit_admits(b, owner, NULL, amount)) {
 		srv->quota_use[id].exceeded++;
-		condition_set_budget(quotas[id].label, b);
 		store_use_drop(use);
 		return false;
 	}
-	budget_charge(b, owner, amount);
 	r = xmalloc(sizeof(*r));
-	*r = (struct reservation){ srv->reserved, use, xstrdup(owner), amount };
+	*r = (struct reservation){ .next = srv->reserved, .use = use };
+	limit_hold(b, &r->share, owner, NULL, amount);
 	srv->reserved = r;
 	return true;
 }
@@ -81,9 +78,8 @@ quota_release(struct reservation **list)
 
 	while ((r = *list) != NULL) {
 		*list = r->next;
-		budget_release(store_use_budget(r->use), r->owner, r->amount);
+		limit_release(&r->share);
 		store_use_drop(r->use);
-		free(r->owner);
 		free(r);
 	}
 }
