@@ -79,15 +79,15 @@ function lists(nodes) {
 		Checks: n.Checks.filter(c => c.ServiceID === "" || c.ServiceID === s.ID) })));
 	const fails = i => i.Checks.some(c => c.Status === "critical");
 
-	return (where, { filter, stale }) => {
+	return (where, { filter, summary }) => {
 		const [, what, rest] = /^\/v1\/(internal\/ui\/\w+|health\/\w+|status\/leader)\/?(.*)$/.exec(where) || [];
 		const name = decodeURIComponent(rest || "");
 
 		switch (what) {
 		case "internal/ui/services":
-			return sums(instances.filter(i => filter === undefined || fails(i) === (filter === FAILING)));
+			return sums(instances.filter(i => filter !== FAILING || fails(i)));
 		case "internal/ui/nodes":
-			return stale === undefined ? all.map(nodeSum) : undefined;	/* ?stale: what is frozen */
+			return summary !== undefined ? all.map(nodeSum) : undefined;	/* else: what is frozen */
 		case "internal/ui/node":
 			return nodes.get(name) || null;
 		case "health/service":

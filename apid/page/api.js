@@ -145,15 +145,24 @@ const exactFlags = json => json.replace(/([{,]\s*"Flags":\s*)(\d+)/g, '$1"$2"');
 const isPartial = ({ headers }) => headers.has("X-Consul-Results-Filtered-By-ACLs") ||
 	(token === null && headers.has("X-Consul-Default-ACL-Policy"));
 
+/**
+ * The sizes of a list of which the server has sent one page.
+ * @typedef {{ rows: number, matches: number, instances: number, checks: number }} Totals
+ * @param {string | null} header
+ * @returns {Totals | null}
+ */
+const parseTotals = header => header === null ? null :
+	Object.fromEntries(header.split(", ").map(pair => pair.split("=")).map(([name, n]) => [name, Number(n)]));
+
 /*
- * { text, index, partial }; the text is JSON, null where there is nothing (404).
- * partial: ACLs may have hidden entries.
+ * { text, index, partial, totals }; the text is JSON, null where there is nothing
+ * (404).  partial: ACLs may have hidden entries.
  */
 async function answer(where, { params = {}, signal, accept = [] }) {
 	const made = instead !== null && isHome() ? instead(where, params) : undefined;
 
 	if (made !== undefined)
-		return { text: JSON.stringify(made), index: 0, partial: here.judged };
+		return { text: JSON.stringify(made), index: 0, partial: here.judged, totals: null };
 	/*
 	 * A token goes in a header, because URLs are logged.  The browser's cache would put
 	 * secrets on its disk.  A redirect would lead to another name.
@@ -167,11 +176,18 @@ async function answer(where, { params = {}, signal, accept = [] }) {
 	const text = await r.text();
 
 	return { text: missing ? "null" : /^\/v1\/(disco\/)?kv/.test(where) ? exactFlags(text) : text,
-		index: Number(r.headers.get("X-Consul-Index")), partial: isPartial(r) };
+		index: Number(r.headers.get("X-Consul-Index")), partial: isPartial(r), totals: r.headers.get("X-Disco-Totals") };
 }
 
 export async function get(where, options = {}) {
 	return JSON.parse((await answer(where, options)).text);
+}
+
+/* Returns [rows, totals].  If totals is null, the server has ignored ?limit. */
+export async function getPage(where, options) {
+	const a = await answer(where, options);
+
+	return [JSON.parse(a.text), parseTotals(a.totals)];
 }
 
 /**
@@ -229,32 +245,36 @@ function either(a, b) {
 }
 
 /*
- * Calls fn(data, partial) with the first answer and each that differs.  every: ms
+ * Calls fn(data, partial, totals) with the first answer and each that differs.  every: ms
  * between two questions, for what has no index, or where others wait already: a
  * browser has six connections for all its pages of an agent.  aside: the view
  * does without it where the token may not see it, or no server leads.
  * failed(error) is called for errors that leave the caller without data.
+ *
+ * The duration of a blocking query does not tell the server's work from its wait.
+ * While the data keeps changing, the requests therefore do not block.
  */
 /**
  * @typedef {{ signal: AbortSignal, params?: object, every?: number, accept?: number[], aside?: boolean,
  *     failed?: (error: Error) => void }} FollowOptions
  * @param {string} where
- * @param {(data: any, partial: boolean) => unknown} fn
+ * @param {(data: any, partial: boolean, totals: Totals | null) => unknown} fn
  * @param {FollowOptions} options
  */
 export async function follow(where, fn, { signal, params = {}, every = 0, accept = [], aside = false, failed }) {
 	const read = reader();
-	let index = 0, wait = PAUSE_MS, last, partial, until = either(signal, turn.signal);
+	let index = 0, wait = PAUSE_MS, last, partial, totals, until = either(signal, turn.signal);
+	let changing = false, work = 0;		/* ms of the last request that did not block */
 
 	while (!signal.aborted) {
 		const asked = performance.now();
-		const p = every === 0 && index > 0 ? { ...params, index, wait: "60s" } : params;
+		const p = every === 0 && index > 0 && !changing ? { ...params, index, wait: "60s" } : params;
 		let a, data, came;
 
 		try {
 			a = await answer(where, { params: p, signal: until, accept });
 			came = performance.now();
-			if (a.text !== last || a.partial !== partial)
+			if (a.text !== last || a.partial !== partial || a.totals !== totals)
 				data = await read(a.text);
 		} catch (e) {
 			if (until.aborted) {
@@ -282,17 +302,23 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 			until = either(signal, turn.signal);
 		onLink(null);
 		wait = PAUSE_MS;
+		const repeated = p === params && a.index === index;
+
+		changing = index > 0 && a.index > index;
 		index = a.index < index ? 0 : a.index;
 		if (data !== undefined)
-			fn(data, a.partial);
+			fn(data, a.partial, parseTotals(a.totals));
 		last = a.text;
 		partial = a.partial;
-		const now = performance.now();
-		/* The time that a blocking query has waited is no work. */
-		if (p === params && (every > 0 || index === 0))
-			await pause(Math.max(every || PAUSE_MS, (now - asked) * SHARE), until);
+		totals = a.totals;
+		if (p === params)
+			work = came - asked;
+		const now = performance.now(), rest = (Math.min(work, came - asked) + now - came) * SHARE;
+
+		if (every > 0 || index === 0)
+			await pause(Math.max(every || PAUSE_MS, rest), until);
 		else
-			await pause(Math.max(GAP_MS - (now - asked), (now - came) * SHARE), until);
+			await pause(Math.max(repeated ? 0 : GAP_MS - (now - asked), rest), until);
 	}
 }
 

@@ -112,7 +112,7 @@ async function readCallers(c, name) {
 	const pattern = "(?i)^" + name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + "$";
 	const filter = field + "DestinationName matches " + JSON.stringify(pattern);
 	/** @param {string} filter @returns {Promise<string[]>} */
-	const proxies = async filter => (await get(path("internal", "ui", "services"), { signal, params: { filter } }))
+	const proxies = async filter => (await get(path("internal", "ui", "services"), { signal, params: { filter, stale: "" } }))
 		.map((/** @type {{ Name: string }} */ s) => s.Name);
 	const all = await proxies(filter), callers = [];
 	const unclear = all.length === 0 ? [] :

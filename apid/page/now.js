@@ -15,6 +15,7 @@ const POLL_MS = 3000;
 const FAILED = 4;		/* a member's status */
 const HOUR_MS = 3600000;
 const MINUTE_MS = 60000;
+const FAILING_MAX = 100000;	/* services whose instances are counted */
 
 /* What explains others comes first: a dead node's checks say nothing. */
 const weight = c => c.CheckID === "serfHealth" ? 3 : c.CheckID.startsWith("_") ? 2 : 1;
@@ -47,20 +48,23 @@ function group(checks, name) {
 	return groups;
 }
 
-const ownersOf = (bad, good) => sidecarOwners([...bad?.values() ?? [], ...good?.values() ?? []]);
+const ownersOf = (bad, all) => sidecarOwners([...bad?.values() ?? [], ...all?.values() ?? []]);
 
-/* bad, good: instances by service, as internal/ui/services has them; null: not known yet. */
-function problems(critical, bad, good) {
+/*
+ * bad has the totals of the failing instances by service, and all those of all
+ * instances, at least for the same services.  Each is null until it is known.
+ */
+function problems(critical, bad, all) {
 	const ofNodes = critical.filter(c => c.ServiceID === "");
 	const nodes = group(ofNodes, "Node"), services = group(critical, "ServiceName");
-	const failing = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, good);
+	const failing = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, all);
 	const rows = [];
 
 	for (const name of failing) {
 		const owner = owners.get(name);
-		const b = bad?.get(name), g = good?.get(name)?.InstanceCount || 0;
+		const b = bad?.get(name), n = all?.get(name)?.InstanceCount;
 		const causes = services.get(name) || (b?.Nodes || []).flatMap(n => nodes.get(n) || []);
-		const down = good !== null && g === 0;
+		const down = b?.InstanceCount >= n;
 
 		if (causes.length === 0)
 			continue;		/* it passes again, and the sums are older */
@@ -69,8 +73,8 @@ function problems(critical, bad, good) {
 		const cause = worst(causes), what = owner === undefined ? "" : "sidecars ";
 
 		rows.push({ view: "services", name: owner ?? name, order: down ? 0 : 2, status: down ? "critical" : "warning",
-			text: down ? "no healthy " + (what.trim() || "instances") : b === undefined ? what + "failing" :
-				b.InstanceCount + " of " + (b.InstanceCount + g) + " " + what + "failing",
+			text: down ? "no healthy " + (what.trim() || "instances") : b === undefined || n === undefined ? what + "failing" :
+				b.InstanceCount + " of " + n + " " + what + "failing",
 			why: cause.Node + ": " + reason(cause), since: latest(causes) });
 	}
 	for (const [name, causes] of nodes)
@@ -112,14 +116,14 @@ function announce(was, is, say) {
 			say(p.name + " has recovered");
 }
 
-/* bad, good: as for problems(). */
-function totals(bad, good, leader) {
-	const owners = ownersOf(bad, good);
+/* bad, all: as for problems().  sums is null if all has every service. */
+function totals(bad, all, sums, leader) {
+	const owners = ownersOf(bad, all);
 	const instances = services => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : s.InstanceCount), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
 
-	return [tile("Services", new Set([...bad.keys(), ...good.keys()]).size - owners.size, "#/services"),
-		tile("Healthy instances", instances(good), "#/services"),
+	return [tile("Services", sums?.rows ?? all.size - owners.size, "#/services"),
+		tile("Healthy instances", Math.max(0, (sums?.instances ?? instances(all)) - instances(bad)), "#/services"),
 		tile("Failing instances", instances(bad), "#/checks?status=critical", instances(bad) > 0),
 		tile("Leader", leader || "None", "#/servers", !leader)];
 }
@@ -136,7 +140,7 @@ export async function now(v) {
 		{ name: "Since", cell: p => showSince(p.since) },
 	], p => p.view + "/" + p.name, v.signal);
 	const outputs = list(CHECKS, checkKey, v.signal, since);
-	let critical = null, warning = [], bad = null, good = null, before = null, leader;
+	let critical = null, warning = [], bad = null, whole = null, catalog = null, before = null, leader;
 
 	behind.append(el("h2", {}, "Critical and warning checks"), outputs.element);
 	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
@@ -145,14 +149,14 @@ export async function now(v) {
 	function draw() {
 		const led = leader !== "";
 
-		if (bad !== null && good !== null && leader !== undefined)
-			put(tiles, totals(bad, good, leader?.replace(/:\d+$/, "")));
+		if (bad !== null && whole !== null && leader !== undefined)
+			put(tiles, totals(bad, whole, catalog, leader?.replace(/:\d+$/, "")));
 		if (critical === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";
 			return;
 		}
-		const rows = problems(critical, bad, good), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
+		const rows = problems(critical, bad, whole), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
 		const checks = [...critical, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
 		placeholder.remove();
@@ -182,8 +186,8 @@ export async function now(v) {
 	follow(path("health", "state", "warning"), all => { warning = all; draw(); }, sums);
 	follow(where, all => { bad = byName(all); draw(); },
 		{ ...sums, params: { stale: "", filter: FAILING } });
-	follow(where, all => { good = byName(all); draw(); },
-		{ ...sums, params: { stale: "", filter: "not (" + FAILING + ")" } });
+	follow(where, (all, partial, sizes) => { whole = byName(all); catalog = sizes; draw(); },
+		{ ...sums, params: { stale: "", health: "critical", limit: FAILING_MAX } });
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });
 	showConditions(v, findings);

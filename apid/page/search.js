@@ -37,7 +37,7 @@ export async function search(v) {
 			{ name: "Tags or address", cell: r => tags(r.details) },
 		],
 	});
-	const found = await Promise.all(SOURCES.map(s => get(s.where, { params: s.params, signal: v.signal }).then(s.results).catch(error => {
+	const found = await Promise.all(SOURCES.map(s => get(s.where, { params: { ...s.params, stale: "" }, signal: v.signal }).then(s.results).catch(error => {
 		problems.append(notice("warn", "The " + s.what + " were not searched: " + error.message));
 		return [];
 	})));

@@ -2,9 +2,11 @@
  * The views of the catalog and the cluster.  Each follows its data until it is left.
  */
 import { instanceActions, nodeActions } from "./actions.js";
-import { follow, get, here, isHome, path } from "./api.js";
+import { follow, getPage, here, isHome, path } from "./api.js";
 import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
+import { commonLabels, labelList, labelsOf, ownLabels, showCommon } from "./metadata.js";
 import { CHECKS, checkKey } from "./now.js";
+import { pagedList } from "./paging.js";
 import { followRuns, runOf, showRun, since } from "./past.js";
 import { foldSidecars, isSidecarOf, withoutSidecars } from "./sidecars.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
@@ -15,6 +17,7 @@ const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
 const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
 const MB = 1048576;
+const ANY_SERVER = { stale: "" };
 
 /* The worst of some checks, in Consul's order. */
 function worst(checks) {
@@ -48,9 +51,22 @@ export function services(v) {
 	if (v.rest.length > 0)
 		return service(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Services" }));
-	const rows = filteredList(v, {
+	const bad = new Map();
+
+	function rows(all) {
+		for (const s of all) {
+			const was = bad.get(s.Name), now = s.ChecksCritical;
+
+			if (was !== undefined && was !== now)
+				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
+			bad.set(s.Name, now);
+		}
+		return foldSidecars(all);
+	}
+	followDays(v, pagedList(v, {
 		noun: "service", key: s => s.Name, matches: s => [s.Name, meshRole(s), ...s.Tags || []].join(" "),
 		more: s => dayOfService(s.Name, s.Nodes, status(s), s.InstanceCount),
+		health: s => worst([s, s.sidecar ?? s].map(x => ({ Status: status(x) }))), instances: s => s.InstanceCount,
 		none: "No services are registered.",
 		columns: [
 			{ name: "Service", cell: s => [el("a", { href: hash("services", s.Name) }, s.Name), el("p", { class: "dim" }, meshRole(s) || null)] },
@@ -59,20 +75,7 @@ export function services(v) {
 			{ name: "Instances", n: true, cell: s => s.InstanceCount },
 			{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
 		],
-	});
-	const bad = new Map();
-
-	followDays(v, rows.redraw);
-	return follow(path("internal", "ui", "services"), (all, partial) => {
-		for (const s of all) {
-			const was = bad.get(s.Name), now = s.ChecksCritical;
-
-			if (was !== undefined && was !== now)
-				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
-			bad.set(s.Name, now);
-		}
-		rows.set(foldSidecars(all), partial);
-	}, v);
+	}, { where: path("internal", "ui", "services"), rows }));
 }
 
 function checkList(checks) {
@@ -98,18 +101,22 @@ function sidecarChecks({ Service, Checks }) {
 
 function service(v, name) {
 	const day = el("p", { class: "timeline" }), owner = el("div", {}), mesh = el("section", { id: "mesh" });
+	const labels = el("div", {});
 	let proxies = new Map();	/* by node */
+	let common = commonLabels([]);
 	const sidecarsOf = i => (proxies.get(i.Node.Node) ?? []).filter(p => isSidecarOf(p.Service, i.Service));
 
-	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), owner, day, mesh);
+	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), owner, labels, day, mesh);
 	const rows = filteredList(v, {
 		noun: "instance", key: i => i.Node.Node + "/" + i.Service.ID,
-		matches: i => [i.Service.ID, i.Node.Node, address(i), ...(i.Service.Tags || [])].join(" "),
-		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node, sidecarsOf(i)],
+		matches: i => [i.Service.ID, i.Node.Node, address(i), ...Object.values(labelsOf(i.Service)).flat()].join(" "),
+		health: i => worst(i.Checks),
+		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node, sidecarsOf(i),
+			ownLabels(i.Service, common)],
 		none: "This service is not registered, or you do not have permission to read it.",
 		columns: [
 			{ name: "Instance", cell: i => [i.Service.ID, el("p", { class: "mono dim" }, address(i)),
-				el("p", { class: "tags" }, tags(i.Service.Tags))] },
+				el("p", { class: "tags" }, tags(i.more[4].tags)), labelList(i.more[4].meta)] },
 			{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
 			{ name: "Health", cell: i => [state(worst(i.Checks)), el("p", {}, strip(i.more[1]))] },
 			{ name: "Checks", wide: true, cell: i => [checkList(i.Checks), i.more[3].map(sidecarChecks)] },
@@ -135,10 +142,12 @@ function service(v, name) {
 		const served = [...new Set(now.map(i => i.Service.Proxy?.DestinationServiceName).filter(Boolean))];
 
 		all = now;
+		common = commonLabels(all.map(i => i.Service));
+		put(labels, showCommon(common));
 		put(owner, served.map(s => notice("info", "This is a proxy of ", el("a", { href: hash("services", s) }, s), ".")));
 		rows.set(all);
 		drawDay();
-	}, v);
+	}, { ...v, params: ANY_SERVER });
 }
 
 function address(i) {
@@ -154,8 +163,9 @@ export function nodes(v) {
 	if (v.rest.length > 0)
 		return node(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Nodes" }));
-	const rows = filteredList(v, {
+	followDays(v, pagedList(v, {
 		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)),
+		health: status, instances: n => n.Services.length,
 		none: "No nodes are registered.",
 		columns: [
 			{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
@@ -164,10 +174,7 @@ export function nodes(v) {
 			{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
 			{ name: "Services", wide: true, cell: n => tags(withoutSidecars(n.Services)) },
 		],
-	});
-
-	followDays(v, rows.redraw);
-	return follow(path("internal", "ui", "nodes"), rows.set, { ...v, params: { summary: "" } });
+	}, { where: path("internal", "ui", "nodes"), params: { summary: "" } }));
 }
 
 function node(v, name) {
@@ -231,9 +238,9 @@ export async function checks(v) {
 		none: "No health checks have this status.",
 	});
 	const order = { critical: 0, warning: 1, passing: 2 };
-	const sums = chosen ? [] :
-		await get(path("internal", "ui", "nodes"), { signal: v.signal, params: { summary: "" } }).catch(() => []);
-	const total = sums.reduce((n, s) => n + s.ChecksPassing + s.ChecksWarning + s.ChecksCritical, 0);
+	const [sums, totals] = chosen ? [[]] : await getPage(path("internal", "ui", "nodes"),
+		{ signal: v.signal, params: { ...ANY_SERVER, summary: "", limit: 0 } }).catch(() => [[]]);
+	const total = totals?.checks ?? sums.reduce((n, s) => n + s.ChecksPassing + s.ChecksWarning + s.ChecksCritical, 0);
 
 	if (v.signal.aborted)
 		return;
@@ -244,7 +251,8 @@ export async function checks(v) {
 	}
 	followRuns(v, rows.redraw);
 	await follow(path("health", "state", total > CHECKS_MANY ? "critical" : chosen || "any"),
-		(all, partial) => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node)), partial), v);
+		(all, partial) => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node)), partial),
+		{ ...v, params: ANY_SERVER });
 }
 
 /* ---- members, servers ---- */

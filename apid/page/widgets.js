@@ -154,53 +154,115 @@ export function select(id, choices, selected) {
  * @property {Content} none The advice for an empty list.
  * @property {(row: Row) => any} [more] See list().
  * @property {Content} [tools] More controls beside the filter.
+ * @property {(row: Row) => string} [health] Adds a filter by health, and sorting.
+ * @property {(row: Row) => number} [instances] Adds sorting by this number.
+ * @property {() => void} [changed] Runs when the user has changed the Choice.
  */
 
 /**
- * Appends a list with a filter, whose text is part of the view's address.
- * The second argument of set() is true if ACLs may have hidden rows.
+ * What the user has selected, as the parameters of a paged list.  "" is the default.
+ * @typedef {{ search: string, health: string, sort: string }} Choice
+ */
+
+const HEALTHS = ["critical", "warning", "passing"];
+const ORDERS = [["", "name"], ["-name", "name, reversed"], ["health", "worst health"],
+	["-instances", "most instances"], ["instances", "fewest instances"]];
+
+/**
+ * Returns the chosen rows in the chosen order.  Rows arrive sorted by name.
+ * @template Row
+ * @param {Row[]} all @param {Choice} choice @param {ListOptions<Row>} o @returns {Row[]}
+ */
+function arrange(all, { search, health, sort }, o) {
+	const want = search.toLowerCase(), sign = sort.startsWith("-") ? -1 : 1;
+	/** @param {Row} r */
+	const key = r => sort === "health" ? HEALTHS.indexOf(o.health?.(r) ?? "") : o.instances?.(r) ?? 0;
+	const some = all.filter(r => (health === "" || o.health?.(r) === health) &&
+		(want === "" || o.matches(r).toLowerCase().includes(want)));
+
+	return sort === "" ? some : sort === "-name" ? some.reverse() : some.sort((a, b) => sign * (key(a) - key(b)));
+}
+
+/**
+ * Returns a menu that starts with the view's parameter of that name.
+ * @param {View} v @param {string} name @param {string[][]} choices Each has a value and a text.
+ * @returns {HTMLSelectElement}
+ */
+const menu = (v, name, choices) => el("select", { id: name }, choices.map(([value, text]) =>
+	el("option", { value, selected: value === v.params.get(name) }, text)));
+
+/**
+ * The second argument of set() is true if ACLs may have hidden rows.  The third is
+ * given if the rows are only one page for the current choice.
+ * @template Row
+ * @typedef {object} FilteredList
+ * @property {(rows: Row[], partial?: boolean, totals?: import("./api.js").Totals | null) => void} set
+ * @property {() => void} redraw
+ * @property {() => Choice} choice
+ */
+
+/**
+ * Appends a list with a filter, whose choices are part of the view's address.
  * @template Row
  * @param {View} v
  * @param {ListOptions<Row>} o
- * @returns {{ set: (rows: Row[], partial?: boolean) => void, redraw: () => void }}
+ * @returns {FilteredList<Row>}
  */
 export function filteredList(v, o) {
 	const plural = o.plural ?? o.noun + "s";
 	const filter = input("filter", { type: "search", placeholder: "Search " + plural, value: v.params.get("filter") });
+	const health = menu(v, "health", [["", "any"], ...o.health ? HEALTHS.map(h => [h, h]) : []]);
+	const sort = menu(v, "sort", ORDERS.filter(([value]) => value === "" || (value.endsWith("instances") ? o.instances : o.health)));
+	const choice = () => ({ search: filter.value.trim(), health: health.value, sort: sort.value });
 	const rows = list(o.columns, o.key, v.signal, o.more);
 	const placeholder = el("div", {}, loading());
 	/** @type {Row[] | null} */
 	let all = null;
+	/** @type {import("./api.js").Totals | null} */
+	let totals = null;
 	let partial = false;
 
+	/** @param {Choice} c */
+	function noMatches(c) {
+		return emptyState("No matches", "No ", o.noun, c.health && " is " + c.health, c.health && c.search && " and",
+			c.search && [" contains ", code(c.search)], ". ", partial ? whyPartial(plural) : "");
+	}
 	function draw() {
 		if (all === null)
 			return;
-		const want = filter.value.trim().toLowerCase();
-		const some = want === "" ? all : all.filter(r => o.matches(r).toLowerCase().includes(want));
+		const c = choice(), some = arrange(all, c, o);
+		const size = totals?.rows ?? all.length, matches = totals?.matches ?? some.length;
 
-		put(placeholder, some.length > 0 ? [] : all.length > 0 ?
-			emptyState("No matches", "No ", o.noun, " contains ", code(filter.value.trim()), ". ", partial ? whyPartial(plural) : "") :
+		put(placeholder, some.length > 0 ? [] : size > 0 ? noMatches(c) :
 			partial ? noneVisible(plural) : emptyState("No " + plural, o.none));
 		rows.element.hidden = some.length === 0;
-		rows.set((want ? some.length + " of " : "") + count(all.length, o.noun, plural) +
+		rows.set((c.search || c.health ? matches + " of " : "") + count(size, o.noun, plural) +
+			(matches > some.length ? ". The first " + some.length + " are shown" : "") +
 			(partial && hasToken() ? ". " + whyPartial(plural) : ""), some);
 	}
 
-	filter.addEventListener("input", () => {
-		v.remember("filter", filter.value);
-		draw();
-	});
+	for (const control of [filter, health, sort])
+		control.addEventListener("input", () => {
+			v.remember(control.id, control.value);
+			o.changed?.();
+			if (totals === null)
+				return draw();
+			rows.element.hidden = true;
+			put(placeholder, loading());
+		});
 	rows.element.hidden = true;
 	v.main.append(el("div", { class: "toolbar", role: "search" },
-		el("label", { for: "filter", class: "unseen" }, "Search " + plural), filter, o.tools),
+		el("label", { for: "filter", class: "unseen" }, "Search " + plural), filter, o.tools,
+		o.health ? [el("label", { for: "health" }, "Health ", health), el("label", { for: "sort" }, "Sort by ", sort)] : null),
 	placeholder, rows.element);
 	return {
-		set(data, isPartial = false) {
+		set(data, isPartial = false, ofPage = null) {
 			all = data;
 			partial = isPartial;
+			totals = ofPage;
 			draw();
 		},
 		redraw: rows.again,
+		choice,
 	};
 }

@@ -186,6 +186,73 @@ def many():
     agent("PUT", "/v1/catalog/deregister", {"Node": "far"})
 
 
+def names():
+    return b.js("return [...document.querySelectorAll('main tbody th a')].map(a => a.innerText)")
+
+
+def choose(menu, value):
+    b.js("const e = document.getElementById(arguments[0]); e.value = arguments[1];"
+         "e.dispatchEvent(new Event('input'))", menu, value)
+
+
+def put_service(name, instance=0, status=None, **members):
+    ident = "%s-%d" % (name, instance)
+    return [{"Service": {"Verb": "set", "Node": "far", "Service": {"ID": ident, "Service": name, **members}}}] + [
+        {"Check": {"Verb": "set", "Check": {"Node": "far", "CheckID": ident, "Name": "c", "ServiceID": ident, "Status": status}}}
+    ] * (status is not None)
+
+
+def labels():
+    """A short list is filtered and sorted in the browser.  Long tags and metadata fit."""
+    tag = "traefik.http.routers.shop.rule=Host(`shop.example.com`) && PathPrefix(`/%s`)" % ("long" * 30)
+    agent("PUT", "/v1/catalog/register", {"Node": "far", "Address": "192.0.2.9"})
+    agent("PUT", "/v1/txn", [op for i, status in enumerate(("passing", "warning")) for op in put_service(
+        "shop", i, status, Tags=[tag], Meta={"team": "sales", "commit": "f" * 100 + str(i)})])
+    b.go("/ui/#/services")
+    within("a long tag is listed", lambda: "traefik.http" in b.text())
+    audit(b, "a list with a long tag")
+    choose("sort", "health")
+    within("the worst service comes first", lambda: names() == ["shop", "consul", "web"])
+    choose("health", "passing")
+    within("a filter leaves the healthy ones", lambda: names() == ["consul", "web"] and "2 of 3 services" in b.text())
+    b.go("/ui/#/services/shop")
+    within("a service shows its metadata and the whole tag", lambda: b.text().count("team=sales") == 1 and
+           tag in b.text() and all("commit=" + "f" * 100 + i in b.text() for i in "01"))
+    audit(b, "a service with metadata")
+    choose("health", "warning")
+    within("its instances can be filtered", lambda: "shop-1" in b.text() and "shop-0" not in b.text())
+    agent("PUT", "/v1/catalog/deregister", {"Node": "far"})
+
+
+def paged():
+    """Of a long list, the server sends only what is shown."""
+    agent("PUT", "/v1/catalog/register", {"Node": "far", "Address": "192.0.2.9"})
+    for first in range(0, 300, 50):
+        agent("PUT", "/v1/txn", [op for i in range(first, first + 50) for op in put_service("p%03d" % i)])
+    agent("PUT", "/v1/txn", put_service("p298", 1) + put_service("p299", 0, "critical"))
+    b.go("/ui/#/services")
+    b.reload()
+    within("a long list has a first page", lambda: "302 services. The first 200 are shown" in b.text())
+    choose("sort", "-instances")
+    within("sorting covers the other pages", lambda: names()[:2] == ["p298", "consul"])
+    choose("health", "critical")
+    within("and so does the filter by health", lambda: names() == ["p299"] and "1 of 302" in b.text())
+    b.reload()
+    within("which is part of the link", lambda: names() == ["p299"])
+    choose("health", "")
+    choose("filter", "P25")
+    within("and the search", lambda: names() == ["p25%d" % i for i in range(10)])
+    choose("filter", "")
+    within("without them the first page returns", lambda: "The first 200" in b.text())
+    b.js("[...document.querySelectorAll('main button')].find(e => e.innerText === 'Show more').click()")
+    within("a button loads the rest", lambda: "302 services" in b.text() and "first" not in b.text() and "Show more" not in b.text())
+    asked = b.js("return performance.getEntriesByType('resource').map(e => e.name).filter(n => n.includes('ui/services'))")
+    told.told(asked and all("limit=" in url and "stale" in url for url in asked), "any server may send each page", asked)
+    b.go("/ui/#/now")
+    within("the overview counts all services", lambda: "Services\n302" in b.text() and "Healthy instances\n302" in b.text())
+    agent("PUT", "/v1/catalog/deregister", {"Node": "far"})
+
+
 def keys():
     agent("PUT", "/v1/kv/app/one", "first")
     b.go("/ui/#/kv/app/")
@@ -244,6 +311,8 @@ try:
     rows()
     functions()
     many()
+    labels()
+    paged()
     live(int(open(sys.argv[1]).read()))
     foreign = b.js("return performance.getEntriesByType('resource').map(e => e.name)"
                    ".filter(n => !n.startsWith(location.origin))")
