@@ -44,10 +44,16 @@ put("catalog/register", json.dumps({
     "Check": {"Name": "hidden", "ServiceID": "w0", "Status": "critical"},
 }))
 
+# A server builds the list of these keys in a worker process.
+for first in range(0, 6000, 60):
+    put("txn", json.dumps([{"KV": {"Verb": "set", "Key": f"many/{n % 2}/{n}"}}
+                           for n in range(first, first + 60)]))
+
 # The test repeats this program after an error, so the policy needs a new name each time.
 policy = put("acl/policy", json.dumps({
     "Name": str(uuid.uuid4()),
-    "Rules": 'node "host0" { policy = "deny" } service "wide" { policy = "deny" }',
+    "Rules": 'node "host0" { policy = "deny" } service "wide" { policy = "deny" } '
+             'key_prefix "many/0/" { policy = "deny" }',
 }))
 with open(sys.argv[1], "w") as out:
     out.write(put("acl/token", json.dumps({"Policies": [{"ID": policy["ID"]}]}))["SecretID"])
