@@ -545,7 +545,8 @@ const struct command commands[] = {
 	{ "validate", TASK_AGENT, 0,
 	  "[options] FILE_OR_DIRECTORY...",
 	  "Check configuration files for errors",
-	  "Applies the same checks as a starting agent. It does not need a "
+	  "Applies the same checks as a starting agent. For /etc/disco, that "
+	  "includes the options of the system service. It does not need a "
 	  "running agent.",
 	  "discoctl validate /etc/disco\n",
 	  cmd_validate },

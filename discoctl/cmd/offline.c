@@ -11,6 +11,7 @@
 
 #include "common/base/image.h"
 #include "common/base/program.h"
+#include "common/base/service_options.h"
 #include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
@@ -110,11 +111,82 @@ run_check(char **args, char **err)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : 1;
 }
 
+/* Returns true if the system service reads this file or directory. */
+static bool
+is_of_service(const char *path)
+{
+	static const char *const places[] = {
+		SERVICE_CONFIG_FILE, SERVICE_CONFIG_DIR
+	};
+	char	*real = realpath(path, NULL), *place;
+	size_t	 len;
+	bool	 found = false;
+
+	for (size_t i = 0; real != NULL && i < NELEM(places); i++) {
+		if ((place = realpath(places[i], NULL)) == NULL)
+			continue;
+		len = strlen(place);
+		found |= strncmp(real, place, len) == 0 &&
+		    (real[len] == '\0' || real[len] == '/');
+		free(place);
+	}
+	free(real);
+	return found;
+}
+
+static void
+add_option(struct strs *args, const char *name, const char *value)
+{
+	strs_add(args, name);
+	strs_add(args, value);
+}
+
+static void
+add_service_options(struct strs *args)
+{
+	char		*options = service_options_read(), *word;
+	const char	*rest = options != NULL ? options :
+			    SERVICE_OPTIONS_DEFAULT;
+
+	strs_add(args, "-service");
+	while ((word = service_options_word(&rest,
+	    service_has_systemd())) != NULL) {
+		strs_add(args, word);
+		free(word);
+	}
+	free(options);
+}
+
+/* Runs discod with the arguments, prints its verdict and returns the status. */
+static int
+validate_with(struct strs *args, bool quiet)
+{
+	const char	*text;
+	char		*err = NULL;
+	int		 rc;
+
+	*(char **)VEC_ADD(args) = NULL;
+	rc = run_check(args->item, &err);
+	text = rc == -1 ? strerror(errno) : str_or(err, "");
+	if (rc != 0) {
+		if (strncmp(text, "discod: ", 8) == 0)
+			text += 8;
+		fprintf(stderr, "Config validation failed: %s%s", text,
+		    rc == -1 ? "\n" : "");
+	} else if (!quiet) {
+		fputs(text, stderr);		/* the warnings */
+		printf("Configuration is valid!\n");
+	}
+	free(err);
+	return rc != 0;
+}
+
 int
 cmd_validate(struct ctl *c, int argc, char **argv)
 {
 	bool			 quiet = false, environment = false;
-	const char		*format = NULL, *text;
+	bool			 service = false;
+	const char		*format = NULL;
 	const struct opt	 opts[] = {
 		{ "config-env", OPT_FLAG, &environment, NULL,
 		  "Replace ${NAME} in the files with that environment variable.",
@@ -124,49 +196,37 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 		  NULL },
 		{ "quiet", OPT_FLAG, &quiet, NULL,
 		  "Print nothing if the configuration is valid.", NULL },
+		{ "service", OPT_FLAG, &service, NULL,
+		  "Add the files and options of the system service. This is "
+		  "implied by a path in " SERVICE_CONFIG_DIR ".", NULL },
 		{ 0 }
 	};
 	struct stat		 st;
-	char			**args, *err = NULL;
-	int			 i, n = 0, rc;
+	struct strs		 args = { 0 };
+	int			 i, rc;
 
 	if ((i = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
-	if (i == argc) {
+	if (i == argc && !service) {
 		fprintf(stderr, "Must specify at least one config file or "
 		    "directory\n");
 		return 1;
 	}
-	args = xreallocarray(NULL, (size_t)argc * 2 + 5, sizeof(*args));
-	args[n++] = xstrdup("discod");
-	args[n++] = xstrdup("-validate");
+	add_option(&args, "discod", "-validate");
 	if (environment)
-		args[n++] = xstrdup("-config-env");
+		strs_add(&args, "-config-env");
 	if (format != NULL)
-		xasprintf(&args[n++], "-config-format=%s", format);
-	for (; i < argc; i++)
-		xasprintf(&args[n++], "-config-%s=%s",
-		    stat(argv[i], &st) == 0 && S_ISDIR(st.st_mode) ? "dir" :
-		    "file", argv[i]);
-	args[n] = NULL;
-	rc = run_check(args, &err);
-	if (rc == -1) {
-		fprintf(stderr, "Config validation failed: %s\n",
-		    strerror(errno));
-		rc = 1;
-	} else if (rc == 1) {
-		text = str_or(err, "");
-		if (strncmp(text, "discod: ", 8) == 0)
-			text += 8;
-		fprintf(stderr, "Config validation failed: %s", text);
-	} else if (!quiet) {
-		fputs(str_or(err, ""), stderr);		/* the warnings */
-		printf("Configuration is valid!\n");
+		add_option(&args, "-config-format", format);
+	for (; i < argc; i++) {
+		add_option(&args, stat(argv[i], &st) == 0 &&
+		    S_ISDIR(st.st_mode) ? "-config-dir" : "-config-file",
+		    argv[i]);
+		service |= is_of_service(argv[i]);
 	}
-	for (i = 0; i < n; i++)
-		free(args[i]);
-	free(args);
-	free(err);
+	if (service)
+		add_service_options(&args);
+	rc = validate_with(&args, quiet);
+	strs_clear(&args);
 	return rc;
 }
 

@@ -7,10 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/service_options.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
 
-static const char *const places[] = { "/etc/disco.json", "/etc/disco" };
+static const char *const places[] = { SERVICE_CONFIG_FILE, SERVICE_CONFIG_DIR };
 
 /* They give way to files and options. */
 static const struct { enum key key; const char *text; } defaults[] = {
