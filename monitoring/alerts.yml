@@ -42,10 +42,14 @@ groups:
           summary: "{{ $labels.job }}: {{ $value }} client node(s) have failed"
           description: >-
             Their agents do not respond. Run "discoctl members" to find them,
-            and "discoctl force-leave NODE" for a node that will not return.
+            and give "discoctl force-leave" the name of one that will not return.
 
+      # A sidecar is down whenever its service is.
       - alert: DiscoServiceDown
-        expr: max by (job, service) (consul_state_service_down) == 1
+        expr: >-
+          max by (job, service) (consul_state_service_down) == 1
+          unless on (job, service) label_replace(consul_state_service_down,
+          "service", "$1-sidecar-proxy", "service", "(.*)")
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -62,8 +66,18 @@ groups:
           summary: "{{ $labels.instance }}: the servers reject {{ $value }} registration(s)"
           description: >-
             A token lacks a permission, so these registrations do not reach the
-            catalog. Run "discoctl why SERVICE" on that node to see the token
-            and the permission.
+            catalog. Run "discoctl doctor" on that node to see the service, the
+            token and the permission.
+
+      - alert: DiscoTokenEnds
+        expr: max by (job, instance) (consul_condition{kind=~"(service-)?token-(invalid|expiring)"}) == 1
+          unless on (job, instance) consul_agent_refused > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: a stored token expires soon or no longer works"
+          description: >-
+            Run "discoctl doctor" on that node to see whose token it is.
 
       - alert: DiscoMaintenanceForgotten
         expr: consul_agent_endless_maintenance > 0
@@ -101,12 +115,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} sidecars cannot listen or cannot obtain their data"
           description: >-
-            Read the problems in /v1/disco/sidecars on that node, or run
-            "discoctl why SOURCE DESTINATION" there.
+            Run "discoctl doctor" on that node to see the sidecars and the errors.
 
+      # Connections to a service that is down fail too, but that has its own alert.
       - alert: DiscoMeshFailing
         expr: >-
           max by (job, instance) (consul_condition{kind=~"upstream-failing|application-unreachable|sidecar-not-running"}) == 1
+          unless on (job) consul_state_service_down{service=~".+-sidecar-proxy"}
         for: 2m
         labels: { severity: warning }
         annotations:
