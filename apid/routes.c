@@ -79,6 +79,7 @@ static const struct route routes[] = {
 	{ "/v1/disco/caller", M_GET, ANYBODY, ep_disco_caller, NULL },
 	{ "/v1/disco/status", M_GET, JUDGED, ep_disco_status, NULL },
 	{ "/v1/disco/conditions", M_GET, JUDGED, ep_disco_conditions, NULL },
+	{ "/v1/disco/refused", M_GET, JUDGED, ep_disco_refused, NULL },
 	{ "/v1/disco/dns/explain", M_GET, JUDGED, ep_disco_dns_explain, NULL },
 	{ "/v1/disco/dns/log", M_PUT, JUDGED, ep_disco_dns_log, NULL },
 	{ "/v1/disco/checks", M_GET, JUDGED, ep_disco_checks, NULL },

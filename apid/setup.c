@@ -12,6 +12,7 @@
 #include "apid/rpc/throttle.h"
 #include "apid/setup.h"
 #include "apid/v1/agent_monitor.h"
+#include "apid/v1/refused.h"
 
 static void
 on_answered(struct request *r)
@@ -22,6 +23,7 @@ on_answered(struct request *r)
 	};
 	struct apid			*a = r->apid;
 
+	refused_note(r);
 	count_status(a->counters, r->status);
 	if (r->route != NULL && r->method != M_OTHER)
 		count_latency(a->counters, (size_t)(r->route - a->routes),
@@ -57,4 +59,5 @@ apid_setup(struct apid *a, struct ev *ev)
 	a->coalescer = coalescer_new(a);
 	a->same = same_new();
 	a->monitors = monitors_new();
+	a->refused = refused_new();
 }

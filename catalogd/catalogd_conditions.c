@@ -1,7 +1,7 @@
 /*
- * The polled conditions of the agent half: the leader, this agent's tokens,
- * what it has registered, and external checks that no member runs.  The
- * server's are in server/cluster/quorum_check.c.
+ * The polled conditions of the agent half: the leader, what this agent has
+ * registered, and external checks that no member runs.  Those of its tokens are
+ * in credentials.c, and the server's in server/cluster/quorum_check.c.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
+#include "catalogd/credentials.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/handlers.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -22,7 +23,6 @@
 #include "common/types/names.h"
 #include "common/types/virtual.h"
 
-#define TOKEN_WARN_NS	((int64_t)7 * 24 * 3600 * NS_PER_S)
 #define UNSYNCED_MS	15000	/* an election or a restart is over by then */
 #define UNANSWERED_MIN	10
 
@@ -64,45 +64,6 @@ check_leader(struct catalogd *c)
 		    (unsigned long long)c->conf.bootstrap_expect, alive,
 		    alive == 1 ? "" : "s");
 	free(names);
-}
-
-static void
-check_token(struct catalogd *c, enum own_token which)
-{
-	const char	*secret = tokens_get(c->tokens, which);
-	const char	*name = tokens_name(which);
-	enum own_token	 fallback = which == TOKEN_EXTERNAL ? TOKEN_AGENT :
-			    TOKEN_DEFAULT;
-	int64_t		 expires_ns, left_ns;
-	char		 left[32];
-
-	/* An unset token stands for its fallback, which is reported itself. */
-	if (str_empty(secret) || (which != fallback &&
-	    strcmp(secret, tokens_get(c->tokens, fallback)) == 0))
-		return;
-	if (rights_peek(c->rights, secret, &expires_ns) == RIGHTS_REFUSED)
-		condition_set(CONDITION_TOKEN_INVALID, name, "A lookup of "
-		    "acl.tokens.%s found no such token.", name);
-	else if (expires_ns != 0 &&
-	    (left_ns = expires_ns - ev_wall_ns()) < TOKEN_WARN_NS)
-		condition_set(CONDITION_TOKEN_EXPIRING, name,
-		    "acl.tokens.%s expires in less than %s.", name,
-		    dur_format((left_ns / (60 * NS_PER_S) + 1) * 60 * NS_PER_S,
-		    left, sizeof(left)));
-}
-
-static void
-check_tokens(struct catalogd *c)
-{
-	int	which;
-
-	/* The tables of a server that is catching up may lack a valid token. */
-	if (!rights_enabled(c->rights) ||
-	    (c->server != NULL && !server_names_known(c->server)))
-		return;
-	for (which = 0; which < OWN_TOKENS; which++)
-		if (which != TOKEN_AGENT_MASTER)
-			check_token(c, (enum own_token)which);
 }
 
 static void
@@ -245,6 +206,19 @@ on_conflict(const struct port_conflict *conflict, void *arg)
 		    conflict->rival, kept);
 }
 
+/* The evidence is a list of sentences that each begin with a space. */
+static void
+report_upstreams(enum condition_kind kind, const char *service,
+    const char *upstream, const struct wbuf *evidence)
+{
+	if (evidence->len == 0)
+		return;
+	condition_set(kind, service, "%.*s", (int)evidence->len - 1,
+	    (const char *)evidence->p + 1);
+	condition_advise(kind, service, "To test the path and see the likely "
+	    "cause, run: discoctl why {} {2}", service, upstream);
+}
+
 /*
  * The subject is the service, so that its owner has one condition of each kind
  * however many sidecars and upstreams it registers.
@@ -253,12 +227,18 @@ static void
 check_paths(const struct sidecar_status *s)
 {
 	const struct sidecar_path	*path;
+	const char			*first_failing = NULL;
+	const char			*first_empty = NULL;
 	struct wbuf			 failing, empty;
 
 	wb_init(&failing, 0);
 	wb_init(&empty, 0);
 	for (size_t i = 0; i < s->paths.n; i++) {
 		path = &s->paths.item[i];
+		if (failing.len == 0)
+			first_failing = path->upstream;
+		if (empty.len == 0)
+			first_empty = path->upstream;
 		if (path->failing && str_empty(path->upstream))
 			condition_set(CONDITION_APPLICATION_UNREACHABLE,
 			    s->service, "The last attempt of %s failed: %s.",
@@ -275,12 +255,10 @@ check_paths(const struct sidecar_status *s)
 			    str_empty(path->datacenter) ? "" : " in ",
 			    str_or(path->datacenter, ""));
 	}
-	if (failing.len > 0)
-		condition_set(CONDITION_UPSTREAM_FAILING, s->service, "%.*s",
-		    (int)failing.len - 1, (const char *)failing.p + 1);
-	if (empty.len > 0)
-		condition_set(CONDITION_UPSTREAM_EMPTY, s->service, "%.*s",
-		    (int)empty.len - 1, (const char *)empty.p + 1);
+	report_upstreams(CONDITION_UPSTREAM_FAILING, s->service, first_failing,
+	    &failing);
+	report_upstreams(CONDITION_UPSTREAM_EMPTY, s->service, first_empty,
+	    &empty);
 	wb_free(&failing);
 	wb_free(&empty);
 }
@@ -365,7 +343,7 @@ catalogd_check_conditions(struct catalogd *c)
 	if (!c->started || c->leaving)
 		return;
 	check_leader(c);
-	check_tokens(c);
+	credentials_check(c);
 	check_registrations(c);
 	check_dns_permission(c);
 	check_maintenance(c);

@@ -241,7 +241,8 @@ main(int argc, char **argv)
 	if (sandbox_keep_memory() == -1)
 		log_warn("cannot disable core dumps and ptrace");
 	p.as_service = start_is_service(argc, argv);
-	args = config_hide_secrets(argc, argv);
+	p.argv = args = config_hide_secrets(argc, argv);
+	p.argc = argc;
 	if (!control_start(&p, argc, args))
 		enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);

@@ -26,6 +26,7 @@
 /* Bursts of datagrams wait here while the process is busy; the kernel cuts it
  * down to net.core.rmem_max. */
 #define UDP_BUFFER (2 << 20)
+#define CANNOT_LISTEN "%s: cannot listen on %s: %s (%s)"
 
 static const struct {
 	enum proc	proc;
@@ -66,8 +67,8 @@ __attribute__((noreturn)) static void
 cannot(struct parent *p, const struct listen_addr *a, const char *text,
     int err)
 {
-	start_fail(p, "%s: cannot listen on %s: %s (%s)", a->key, text,
-	    strerror(err), remedy(err, a));
+	start_fail(p, CANNOT_LISTEN, a->key, text, strerror(err),
+	    remedy(err, a));
 }
 
 static void
@@ -330,6 +331,34 @@ listen_all(struct parent *p)
 	    sizeof(*p->bound));
 	listen_each(p, listen_one);
 	listen_each(p, listen_other_family);
+}
+
+char *
+listen_try(const struct listen_vec *running, const struct listen_addr *a)
+{
+	struct sockaddr_storage	 ss;
+	char			 text[ADDR_TEXT_MAX + 16], *error = NULL;
+	int			 fd, err;
+
+	if (a->path != NULL || addr_parse(a->ip, a->port, &ss) == -1)
+		return NULL;
+	addr_set_port(&ss, a->port);
+	(void)addr_text(&ss, text, sizeof(text));
+	/* Port 0 tests only the address. */
+	for (size_t i = 0; i < running->n; i++)
+		if (running->item[i].port == a->port)
+			addr_set_port(&ss, 0);
+	fd = socket(ss.ss_family, kinds[a->kind].type | SOCK_CLOEXEC, 0);
+	if (fd == -1)
+		return NULL;
+	options(fd, a, ss.ss_family);
+	if (bind(fd, (const struct sockaddr *)&ss, addr_len(&ss)) == -1) {
+		err = errno;
+		xasprintf(&error, CANNOT_LISTEN, a->key, text, strerror(err),
+		    remedy(err, a));
+	}
+	close(fd);
+	return error;
 }
 
 int

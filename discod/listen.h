@@ -22,6 +22,12 @@ struct bound {
 /* Binds every configured address, or exits through start_fail(). */
 void listen_all(struct parent *);
 
+/*
+ * Returns why another start could not bind the address, or NULL.  The caller
+ * frees the text.  A port that is in the running list counts as free.
+ */
+char *listen_try(const struct listen_vec *running, const struct listen_addr *);
+
 /* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
 int listen_as_server(struct parent *);
 

@@ -12,6 +12,7 @@
  *	watchdog.c	finding children that hang
  *	conditions.c	the node's current problems
  *	self_check.c	those that discod finds itself
+ *	next_start.c	the trial of the next start
  *	standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
@@ -143,10 +144,12 @@ struct parent {
 	/* conditions.c */
 	struct condition_report	 published;	/* as catalogd has it */
 
+	/* next_start.c */
+	struct next_start	*next_start;
+	char			**argv;		/* as given; control.c owns it */
+	int			 argc;
+
 	/* self_check.c */
-	uint64_t		 files_stamp;	/* when they were read */
-	uint64_t		 tried_stamp;	/* see check_files() */
-	char			*files_error;	/* with that stamp, or NULL */
 	int64_t			 cert_ends_s;	/* the earliest expiry */
 	struct address_move	 advertised;	/* where the host had it */
 	char			*owners[PROC_MAX]; /* see dirs_user() */

@@ -13,6 +13,7 @@
 #include "discod/founding.h"
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
+#include "discod/next_start.h"
 #include "discod/programs.h"
 #include "discod/provision/consul_links.h"
 #include "discod/reload.h"
@@ -110,7 +111,7 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	memset(&cfg, 0, sizeof(cfg));
 	if (config_reload(&p->cfg, &cfg, err, errlen) != CONFIG_RUN) {
 		log_refusal(err);
-		self_check_reload_failed(p, err);
+		next_start_loaded(p, err);
 		discod_tell_reloaded(p, err);
 		notify(p->notify_path,
 		    "READY=1\nSTATUS=reload failed, see the log");

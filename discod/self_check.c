@@ -13,6 +13,7 @@
 #include "discod/config/cert_check.h"
 #include "discod/config/sockaddr.h"
 #include "discod/host.h"
+#include "discod/next_start.h"
 #include "discod/self_check.h"
 
 #define FULL_BYTES		1000000
@@ -94,106 +95,19 @@ check_secrets(const struct config *cfg)
 	strs_clear(&files);
 }
 
-/* Reads the files as a reload would, if they have changed since the last try. */
-static void
-check_files(struct parent *p)
-{
-	struct config	cfg;
-	uint64_t	stamp = config_stamp(&p->cfg);
-	char		error[CONDITION_EVIDENCE_MAX];
-
-	if (stamp == p->tried_stamp)
-		return;
-	p->tried_stamp = stamp;
-	str_set(&p->files_error, NULL);
-	if (config_reload(&p->cfg, &cfg, error, sizeof(error)) == CONFIG_RUN)
-		config_clear(&cfg);
-	else
-		str_set(&p->files_error, error);
-}
-
-/* The running addresses say nothing about a start with other ones. */
-static void
-add_address_errors(const struct parent *p, struct strs *errors)
-{
-	struct iface_vec	ifs = { 0 };
-	struct config		fresh;
-
-	if (!config_addresses_can_change(&p->cfg) ||
-	    strs_has(&p->cfg.need_restart, "bind_addr") ||
-	    strs_has(&p->cfg.need_restart, "advertise_addr"))
-		return;
-	config_ifaces_read(&ifs);
-	if (ifs.n > 0) {
-		(void)config_addresses_now(&p->cfg, &ifs, &fresh, errors);
-		config_clear(&fresh);
-	}
-	config_ifaces_clear(&ifs);
-}
-
-static void
-check_next_start(struct parent *p)
-{
-	struct strs	errors = { 0 };
-
-	if (p->files_error != NULL)
-		check_files(p);
-	if (p->files_error != NULL)
-		strs_add(&errors, p->files_error);
-	else
-		add_address_errors(p, &errors);
-	if (errors.n > 0)
-		condition_set(CONDITION_START_WOULD_FAIL, "", "%s",
-		    errors.item[0]);
-	else
-		condition_clear(CONDITION_START_WOULD_FAIL, NULL);
-	strs_clear(&errors);
-}
-
-/* A reload has read the files, and reports their errors itself. */
-static void
-note_files_read(struct parent *p)
-{
-	p->files_stamp = config_files_stamp(&p->cfg);
-	p->tried_stamp = config_stamp(&p->cfg);
-	str_set(&p->files_error, NULL);
-}
-
 void
 self_check_configuration(struct parent *p)
 {
 	struct strs	lines = { 0 };
-	size_t		i;
 
-	condition_clear(CONDITION_RELOAD_FAILED, NULL);
-	condition_clear(CONDITION_RELOAD_NEEDED, NULL);
-	condition_clear(CONDITION_FILE_NOT_READ, NULL);
-	for (i = 0; i < p->cfg.unread.n; i++)
-		condition_set(CONDITION_FILE_NOT_READ, p->cfg.unread.item[i],
-		    "The agent reads only files that end in .json or .hcl, "
-		    "and no subdirectories.");
-	condition_clear(CONDITION_RESTART_NEEDED, NULL);
-	for (i = 0; i < p->cfg.need_restart.n; i++)
-		condition_set(CONDITION_RESTART_NEEDED,
-		    p->cfg.need_restart.item[i], "The last reload found a new "
-		    "value, which only a restart applies.");
+	next_start_loaded(p, NULL);
 	check_template(&p->cfg);
 	check_exposure(&p->cfg);
 	check_address(p);
-	note_files_read(p);
 	p->cert_ends_s = config_expiring(&p->cfg, true, &lines);
 	strs_clear(&lines);
 	condition_clear(CONDITION_CERTIFICATE_EXPIRED, NULL);
 	condition_clear(CONDITION_CERTIFICATE_EXPIRING, NULL);
-}
-
-void
-self_check_reload_failed(struct parent *p, const char *error)
-{
-	condition_set(CONDITION_RELOAD_FAILED, "", "%s", error);
-	/* Another reload of the same files would not help. */
-	condition_clear(CONDITION_RELOAD_NEEDED, NULL);
-	note_files_read(p);
 }
 
 static void
@@ -295,7 +209,7 @@ self_check_poll(struct parent *p)
 	check_disk(p->cfg.data_dir);
 	check_certificates(p);
 	check_secrets(&p->cfg);
-	check_next_start(p);
+	next_start_check(p, false);
 	for (i = 0; i < p->nkids; i++)
 		check_crash_loop(&p->kids[i]);
 }
@@ -303,20 +217,14 @@ self_check_poll(struct parent *p)
 void
 self_check_on_request(struct parent *p)
 {
-	check_files(p);
+	next_start_check(p, true);
 	self_check_poll(p);
 	check_address(p);
-	if (p->cfg.auto_reload || config_files_stamp(&p->cfg) == p->files_stamp)
-		condition_clear(CONDITION_RELOAD_NEEDED, NULL);
-	else
-		condition_set(CONDITION_RELOAD_NEEDED, "", "A configuration "
-		    "file has been added, changed or removed since the agent "
-		    "last read them.");
 }
 
 void
 self_check_free(struct parent *p)
 {
 	address_move_clear(&p->advertised);
-	free(p->files_error);
+	next_start_free(p);
 }

@@ -9,7 +9,6 @@
 
 /* Call this after the start and after each successful reload. */
 void self_check_configuration(struct parent *);
-void self_check_reload_failed(struct parent *, const char *error);
 /* Sets the polled conditions.  The watchdog's round calls it. */
 void self_check_poll(struct parent *);
 /* The same with the checks that are worth their cost only if a user asks. */

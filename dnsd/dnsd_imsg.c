@@ -30,6 +30,7 @@
 #include "common/types/errors.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/outside.h"
+#include "dnsd/refusals.h"
 #include "dnsd/view_message.h"
 
 #define FULL_WARN_MS	600000	/* between two warnings about evictions */
@@ -411,7 +412,7 @@ on_rules(struct dnsd *d, const struct imsg *m)
 
 	n = names_prune(serve_names(d->serve), may_read_view, acl);
 	names_set_acl(serve_names(d->serve), acl);
-	condition_clear(CONDITION_DNS_DENIED, NULL);
+	refusals_note_rules(acl);
 	explain_review(d->explainer);
 	if (n == 0) {
 		xfr_names(d->xfr);

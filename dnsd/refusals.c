@@ -11,6 +11,8 @@
 #include "common/types/lease.h"
 #include "dnsd/refusals.h"
 
+static bool all_denied;	/* by the present rules */
+
 /* Returns false for a query that is malformed or is not of the class IN. */
 static bool
 read_question(struct question *q, const struct answer_conf *conf,
@@ -54,6 +56,42 @@ note_hidden_nodes(const struct acl *acl, const char *service, const char *own)
 	    service, example);
 }
 
+static void
+note_grant(enum acl_resource resource, bool prefix, const char *name,
+    const char *level, void *arg)
+{
+	bool *reads = arg;
+
+	(void)prefix;
+	(void)name;
+	if (strcmp(level, "deny") != 0)
+		reads[resource] = true;
+}
+
+/*
+ * Returns true if the token may read no service, or no node to put one on.  The
+ * empty name stands for all that have no rule.
+ */
+static bool
+denies_all(const struct acl *acl)
+{
+	bool reads[ACL_RESOURCES] = { false };
+
+	acl_each_rule(acl, note_grant, reads);
+	return (!reads[ACL_SERVICE] &&
+	    !acl_allows(acl, ACL_SERVICE, MAY_READ, "")) ||
+	    (!reads[ACL_NODE] && !acl_allows(acl, ACL_NODE, MAY_READ, ""));
+}
+
+void
+refusals_note_rules(const struct acl *acl)
+{
+	all_denied = acl != NULL && denies_all(acl);
+	condition_clear(CONDITION_DNS_DENIED, NULL);
+	if (!all_denied)
+		condition_clear(CONDITION_DNS_DENIES_ALL, NULL);
+}
+
 void
 refusals_note_empty(const struct acl *acl, const struct answer_conf *conf,
     const uint8_t *query, size_t len)
@@ -66,6 +104,10 @@ refusals_note_empty(const struct acl *acl, const struct answer_conf *conf,
 	    q.kind != Q_VIRTUAL))
 		return;
 	make_printable(q.name);
+	if (all_denied && q.kind != Q_NODE)
+		condition_set(CONDITION_DNS_DENIES_ALL, "", "A query for a "
+		    "service has found nothing, because the token may read no "
+		    "service, or no node.");
 	resource = q.kind == Q_NODE ? ACL_NODE : ACL_SERVICE;
 	if (!acl_allows(acl, resource, MAY_READ, q.name))
 		condition_set(CONDITION_DNS_DENIED, "", "The last one needed "

@@ -9,6 +9,8 @@
 #include "common/acl/acl.h"
 #include "dnsd/answer.h"
 
+/* Takes the new rules of the token of DNS, or NULL if it is invalid. */
+void refusals_note_rules(const struct acl *);
 /* Takes a query that got NXDOMAIN because no instance or node was found. */
 void refusals_note_empty(const struct acl *, const struct answer_conf *,
     const uint8_t *query, size_t len);

@@ -21,6 +21,17 @@
 /* ---- the network ---- */
 
 static void
+advise_ping(enum condition_kind kind, const char *at, const char *advice)
+{
+	struct sockaddr_storage	ss;
+	char			ip[ADDR_TEXT_MAX];
+
+	if (addr_parse(at, 0, &ss) == 0)
+		condition_advise(kind, at, advice, addr_ip(&ss, ip, sizeof(ip)),
+		    NULL);
+}
+
+static void
 report_path(const struct pool *p, const struct path_result *r)
 {
 	const char	*name = ident_name(r->id);
@@ -33,16 +44,24 @@ report_path(const struct pool *p, const struct path_result *r)
 		    name, PATH_ROUNDS, r->heard ? "Its own UDP packets arrive "
 		    "here, so those from this node to it are lost." :
 		    "No UDP packet from it has arrived here.");
-	if (r->fault == PATH_NO_LARGE)
+	if (r->fault == PATH_NO_LARGE) {
 		condition_set(CONDITION_LARGE_PACKETS_LOST, at, "The member %s "
 		    "has replied to a small UDP packet, but not to one of %zu "
 		    "bytes, %d times in a row.", name,
 		    pool_conf(p).swim.packet_max, PATH_ROUNDS);
-	if (r->fault == PATH_NO_FULL)
+		advise_ping(CONDITION_LARGE_PACKETS_LOST, at, "Lower the MTU "
+		    "of this host's interface to that of the path. To test it, "
+		    "run: ping -s 1400 {}");
+	}
+	if (r->fault == PATH_NO_FULL) {
 		condition_set(CONDITION_MTU_MISMATCH, at, "The member %s has "
 		    "replied to a UDP packet of %zu bytes, but not to a large "
 		    "one that fills the MTU, %d times in a row.", name,
 		    pool_conf(p).swim.packet_max, PATH_ROUNDS);
+		advise_ping(CONDITION_MTU_MISMATCH, at, "Lower the MTU of this "
+		    "host's interface to that of the path, unless a router "
+		    "clamps TCP's MSS. To test it, run: ping -M do -s 1472 {}");
+	}
 	/* The servers of one datacenter see each other in both pools. */
 	if (r->skew_ms != 0 && (!p->wan ||
 	    !tag_is(ident_meta(r->id), "dc", p->rules.dc)))

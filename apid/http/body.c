@@ -12,10 +12,37 @@
 #include "common/model/service_ports.h"
 #include "common/types/errors.h"
 
+#define BODY_NAME_MAX	1024	/* This is more than any valid name has. */
+
 static const char *
 blame_of(const struct request *r)
 {
 	return str_or(r->blame, "Request decode failed: ");
+}
+
+static const struct json *
+member(const struct json *object, const char *key)
+{
+	const struct json *j;
+
+	if (object == NULL || object->type != JSON_OBJECT)
+		return NULL;
+	for (j = object->child; j != NULL; j = j->next)
+		if (strcasecmp(j->key, key) == 0)
+			break;
+	return j;
+}
+
+/* A registration in the catalog has its service in an object of its own. */
+static void
+note_name(struct request *r, const struct json *tree)
+{
+	const struct json *name = member(member(tree, "Service"), "Service");
+
+	if (name == NULL)
+		name = member(tree, "Name");
+	if (name != NULL && name->type == JSON_STRING && r->body_name == NULL)
+		r->body_name = xstrndup(str_or(name->str, ""), BODY_NAME_MAX);
 }
 
 struct json *
@@ -28,6 +55,7 @@ body_tree(struct request *r)
 	    sizeof(err));
 	if (tree == NULL)
 		reply_text(r, 400, "%s%s", blame_of(r), err);
+	note_name(r, tree);
 	return tree;
 }
 

@@ -262,6 +262,12 @@ client_read_token(struct request *r)
 	    field(r, "X-Consul-Token"), field(r, "Authorization"));
 }
 
+bool
+client_shows_errors(const struct request *r)
+{
+	return field(r, "X-Disco-Explain") != NULL;
+}
+
 void
 client_identify(struct request *r)
 {
@@ -273,7 +279,7 @@ client_identify(struct request *r)
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
 	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||
-	    field(r, "X-Disco-Explain") != NULL ||
+	    client_shows_errors(r) ||
 	    consul_version_has(r->apid->agent.version, CONSUL_DENIAL_DETAIL);
 	if (r->method != M_GET && r->listener->kind == SOCK_HTTP_UNIX &&
 	    client_process(r, &peer))

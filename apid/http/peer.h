@@ -38,6 +38,8 @@ void client_log_end(const struct request *);
 void client_log(const struct request *, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Is the client discoctl or the web UI, which show an error to their user? */
+bool client_shows_errors(const struct request *);
 /* Sets only the token of r->asker.  The headers must have arrived. */
 void client_read_token(struct request *);
 /* Fills r->asker from the token, or from the user on the Unix socket. */

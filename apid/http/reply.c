@@ -17,6 +17,7 @@
 #include "common/types/rpc.h"
 
 #define JSON_MAX_LEAST (192u << 20)
+#define ERROR_KEPT_MAX 512
 
 void
 add_header(struct request *r, const char *name, const char *fmt, ...)
@@ -138,6 +139,15 @@ reply_empty(struct request *r, unsigned status)
 	reply_done(r, status);
 }
 
+/* Keeps the first text that a write gets, for the list of refused writes. */
+static void
+keep_error(struct request *r, const void *text, size_t len)
+{
+	if ((r->method & M_WRITES) != 0 && r->error == NULL)
+		r->error = xmemdup_str(text, len < ERROR_KEPT_MAX ? len :
+		    ERROR_KEPT_MAX);
+}
+
 void
 reply_text(struct request *r, unsigned status, const char *fmt, ...)
 {
@@ -146,6 +156,8 @@ reply_text(struct request *r, unsigned status, const char *fmt, ...)
 	va_start(ap, fmt);
 	wb_vprintf(&r->answer, fmt, ap);
 	va_end(ap);
+	if (status >= 400 && r->answer.len > 0)
+		keep_error(r, r->answer.p, r->answer.len);
 	r->type = "text/plain; charset=utf-8";
 	reply_done(r, status);
 }
@@ -261,6 +273,8 @@ void
 reply_failure(struct request *r, enum call_status status, const char *error)
 {
 	error = str_or(error, "");
+	keep_error(r, error, status == CALL_TIMEOUT || status == CALL_LOST ||
+	    status == CALL_BUSY ? 0 : strlen(error));
 	switch (status) {
 	case CALL_OK:
 	case CALL_ERROR:

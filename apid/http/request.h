@@ -54,6 +54,7 @@ struct request {
 	struct asker		 asker;
 	struct wbuf		 body;		/* freed after dispatch */
 	bool			 keep_body;	/* ... unless this is set */
+	char			*body_name;	/* what a write's JSON names */
 
 	/* Set by the handler. */
 	bool			 explain;	/* a denial has its detail */
@@ -79,6 +80,8 @@ struct request {
 	/* The response, which the functions of reply.h fill in. */
 	bool			 answered;
 	unsigned		 status;
+	char			*error;		/* of a write, with its detail;
+						   empty after a failed call */
 	const char		*type;		/* Content-Type; not owned */
 	struct wbuf		 answer;	/* the body */
 	struct wbuf		 headers;	/* name NUL value NUL ... */

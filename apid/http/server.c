@@ -195,6 +195,8 @@ request_free(struct request *r)
 	response_unref(r->apid, r->source);
 	params_clear(&r->params);
 	asker_clear(&r->asker);
+	free(r->body_name);
+	free(r->error);
 	if (r->answer.len >= RESPONSE_LARGE)
 		child_give_back(r->apid->child);
 	forget_body(r);

@@ -222,6 +222,13 @@ rights_read_catalog(struct request *r, judged_fn *then, void *arg,
 }
 
 void
+rights_decide(struct request *r, struct acl_authorize *q, judged_fn *then,
+    void *arg, void (*free_arg)(void *))
+{
+	ask(r, q, false, then, arg, free_arg);
+}
+
+void
 rights_read_nodes(struct request *r, const struct gossip_members *g,
     judged_fn *then, void *arg, void (*free_arg)(void *))
 {

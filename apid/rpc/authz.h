@@ -34,6 +34,9 @@ void rights_write_service(struct request *, const char *name, judged_fn *then,
 /* Calls then() with two decisions: may it read all nodes, and all services? */
 void rights_read_catalog(struct request *, judged_fn *then, void *arg,
     void (*free_arg)(void *));
+/* Calls then() with one decision for each question.  It clears the questions. */
+void rights_decide(struct request *, struct acl_authorize *, judged_fn *then,
+    void *arg, void (*free_arg)(void *));
 /* Calls then() with one node:read decision for each member, in order. */
 void rights_read_nodes(struct request *, const struct gossip_members *,
     judged_fn *then, void *arg, void (*free_arg)(void *));

@@ -92,6 +92,8 @@ finish_report(struct survey *s)
 {
 	const struct condition_vec	*found = &s->report.conditions;
 
+	if (s->report.has_leader)
+		condition_report_has_leader(&s->report);
 	condition_report_sort(&s->report);
 	if (s->unchecked.kind == NULL || (found->n > 0 &&
 	    strcmp(str_or(found->item[0].severity, ""), "notice") != 0))
@@ -107,6 +109,7 @@ take_report(const struct question *q, const struct condition_report *theirs)
 	struct survey	*s = q->survey;
 	size_t		 i;
 
+	s->report.has_leader |= theirs->has_leader;
 	/* A server answers its own first call, and has its conditions. */
 	if (q->server != NULL || !s->request->apid->agent.server)
 		condition_report_merge(&s->report, theirs);

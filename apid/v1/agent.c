@@ -327,9 +327,9 @@ use_registration_token(struct request *r, const char *token)
 	if (!str_empty(token))
 		r->asker.token = xstrdup(token);
 	r->advice = ": even root needs a token that may write the service, or "
-	    "the node for a node's check. Get a service's token with "
-	    "\"discoctl acl service-token NAME\" on a server, and send it "
-	    "with the registration.";
+	    "the node for a node's check. On a server, \"discoctl acl "
+	    "service-token\" prints a token for the service that you name. "
+	    "Send that with the registration.";
 }
 
 void

@@ -46,7 +46,7 @@ struct json *acl_body_tree(struct request *);
 	H(catalog_datacenters) H(catalog_nodes) H(catalog_services)	\
 	H(catalog_service) H(catalog_node) H(catalog_node_services)	\
 	H(health_service) H(health_checks) H(health_node) H(health_state) \
-	H(disco_conditions)						\
+	H(disco_conditions) H(disco_refused)				\
 	H(status_leader) H(status_peers)				\
 	H(operator_raft_configuration) H(operator_keyring)		\
 	H(operator_raft_peer) H(operator_autopilot) H(operator_health)	\

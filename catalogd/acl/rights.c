@@ -20,7 +20,7 @@
 #include "common/privsep/log_budget.h"
 #include "common/types/errors.h"
 
-#define PEEK_MS		600000
+#define PEEK_ASKS_MAX	32	/* under way, for rights_peek() */
 #define UNKNOWN_MAX	4096
 #define VALID_MIN	4096	/* tokens that are kept whatever their size or age */
 #define MEMORY_MAX	(256u << 20)
@@ -622,13 +622,16 @@ rights_follow(struct rights *r, const char *secret, const struct acl **acl,
 }
 
 enum rights_found
-rights_peek(struct rights *r, const char *secret, int64_t *expires_ns)
+rights_peek(struct rights *r, const char *secret, uint64_t age_ms,
+    const struct acl **acl, int64_t *expires_ns)
 {
 	struct found	*f = remember(r, secret);
 
-	if (!find_here(f, secret) && (f->acl == NULL ||
-	    is_over(r, f->expires_ns) || ev_now(r->ev) >= f->fresh_ms + PEEK_MS))
+	if (!find_here(f, secret) && (is_over(r, f->expires_ns) ||
+	    (r->nasks < PEEK_ASKS_MAX && (f->acl == NULL ||
+	    ev_now(r->ev) >= f->fresh_ms + age_ms))))
 		refresh(f, secret, NULL);
+	*acl = f->acl;
 	*expires_ns = f->acl != NULL ? f->expires_ns : 0;
 	if (f->acl != NULL)
 		return RIGHTS_KNOWN;

@@ -90,11 +90,11 @@ const struct acl *rights_last(struct rights *, const char *secret);
 enum rights_found rights_follow(struct rights *, const char *secret,
     const struct acl **acl, uint64_t *next_ms);
 /*
- * Like rights_follow(), but refreshes a known token only every ten minutes.
- * *expires_ns is the token's expiry, or 0.
+ * Like rights_follow(), but refreshes a known token only after age_ms, and none
+ * while many lookups are pending.  *expires_ns is the token's expiry, or 0.
  */
 enum rights_found rights_peek(struct rights *, const char *secret,
-    int64_t *expires_ns);
+    uint64_t age_ms, const struct acl **acl, int64_t *expires_ns);
 /* Report that a server of this datacenter accepted a token, or did not know it. */
 void rights_accepted(struct rights *, const char *secret);
 void rights_not_found(struct rights *, const char *secret);

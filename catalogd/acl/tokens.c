@@ -183,6 +183,12 @@ tokens_get(const struct tokens *t, enum own_token which)
 	return str_or(t->token[which].secret, "");
 }
 
+bool
+tokens_is_volatile(const struct tokens *t, enum own_token which)
+{
+	return t->token[which].by_api && !t->persist && t->path != NULL;
+}
+
 void
 tokens_set(struct tokens *t, enum own_token which, const char *secret)
 {

@@ -36,6 +36,8 @@ void tokens_free(struct tokens *);
 bool tokens_configure(struct tokens *, const struct conf_acl *);
 /* "" is unset.  Valid until the next change. */
 const char *tokens_get(const struct tokens *, enum own_token);
+/* Returns true if the API has set the token, and a restart would lose it. */
+bool tokens_is_volatile(const struct tokens *, enum own_token);
 /* Sets a token as the API does.  The caller has stored the file. */
 void tokens_set(struct tokens *, enum own_token, const char *secret);
 /*

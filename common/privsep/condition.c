@@ -23,6 +23,7 @@ const struct condition_row condition_rows[CONDITION_KINDS] = {
 struct held {
 	struct held	*next;		/* of the same kind; a newer one */
 	char		*subject, *evidence;
+	char		*fix;		/* NULL: that of the kind */
 	int64_t		 since_ns;	/* by the wall clock */
 	uint64_t	 began_ms, set_ms;	/* monotonic */
 	bool		 fresh;		/* set since the last sweep */
@@ -53,6 +54,7 @@ drop(struct held **at)
 	*at = h->next;
 	free(h->subject);
 	free(h->evidence);
+	free(h->fix);
 	free(h);
 }
 
@@ -84,6 +86,18 @@ condition_set(enum condition_kind kind, const char *subject, const char *fmt,
 	str_set(&h->evidence, evidence);
 	h->set_ms = now;
 	h->fresh = true;
+}
+
+void
+condition_advise(enum condition_kind kind, const char *subject,
+    const char *text, const char *first, const char *second)
+{
+	for (struct held *h = held[kind]; h != NULL; h = h->next)
+		if (has_subject(h, str_or(subject, ""))) {
+			free(h->fix);
+			h->fix = condition_text(text, first, second);
+			return;
+		}
 }
 
 void
@@ -149,6 +163,7 @@ list_kind(struct condition_report *r, size_t kind, uint64_t now_ms)
 		c->kind = xstrdup(row->name);
 		c->subject = xstrdup(h->subject);
 		c->evidence = xstrdup(h->evidence);
+		c->fix = xstrdup(h->fix);
 		c->since = gotime_of(h->since_ns / NS_PER_S * NS_PER_S);
 	}
 	if (c == NULL || n <= CONDITION_SHOWN_MAX)

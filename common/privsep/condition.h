@@ -36,6 +36,17 @@ enum condition_kind {
  */
 void condition_set(enum condition_kind, const char *subject, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
+/*
+ * Replaces the fix of a condition that has just been set, for advice that names
+ * more than the subject.  The arguments are those of condition_text().
+ */
+void condition_advise(enum condition_kind, const char *subject,
+    const char *text, const char *first, const char *second);
+/*
+ * Returns the text with the first word in place of each {} and the second in
+ * place of each {2}, quoted for the shell.  The caller frees it.
+ */
+char *condition_text(const char *text, const char *first, const char *second);
 /* Clears a condition if it is set.  A NULL subject stands for all subjects. */
 void condition_clear(enum condition_kind, const char *subject);
 
@@ -50,7 +61,7 @@ void conditions_notify(void (*fn)(void *), void *arg);
 void conditions_sweep(uint64_t now_ms);
 /*
  * Appends this process's conditions that have lasted long enough to be shown.
- * They have only the kind, subject, evidence and time.
+ * They have only the kind, subject, evidence, time, and a fix of their own.
  */
 void conditions_list(struct condition_report *, uint64_t now_ms);
 
@@ -58,8 +69,8 @@ void conditions_list(struct condition_report *, uint64_t now_ms);
 
 /*
  * Appends a condition of the node with the texts of its kind.  Only the kind,
- * subject, evidence and time of the argument are used, and it is ignored if the
- * kind is unknown.
+ * subject, evidence, time and fix of the argument are used.  It is ignored if
+ * the kind is unknown.
  */
 void condition_report_add(struct condition_report *, const struct condition *,
     const char *node);
@@ -78,6 +89,11 @@ void condition_report_merge(struct condition_report *,
  */
 void condition_report_hide(struct condition_report *, bool nodes,
     bool services);
+/*
+ * Corrects a report after a server has confirmed that there is a leader.  The
+ * findings that say otherwise are then about one node, or out of date.
+ */
+void condition_report_has_leader(struct condition_report *);
 /* Sorts the conditions, worst first. */
 void condition_report_sort(struct condition_report *);
 /* Returns the name of a kind, such as "disk-full". */

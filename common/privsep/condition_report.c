@@ -9,7 +9,8 @@
 #include "common/base/util.h"
 #include "common/privsep/condition_table.h"
 
-#define PLACEHOLDER	"{}"
+#define FIRST_WORD	"{}"
+#define SECOND_WORD	"{2}"
 #define HIDDEN		"HIDDEN"
 #define NEEDS		"To see the details, use a token that may read all "
 #define SHELL_SAFE	"abcdefghijklmnopqrstuvwxyz" \
@@ -62,25 +63,23 @@ put_shell_word(struct wbuf *w, const char *word)
 	wb_u8(w, '\'');
 }
 
-/* Returns the text with the subject in place of {}.  The caller frees it. */
-static char *
-expand(const char *text, const char *subject)
+char *
+condition_text(const char *text, const char *first, const char *second)
 {
-	struct wbuf	 w;
-	const char	*at;
-	char		*result;
+	struct wbuf	w;
 
 	wb_init(&w, 0);
-	while ((at = strstr(text, PLACEHOLDER)) != NULL) {
-		wb_bytes(&w, text, (size_t)(at - text));
-		put_shell_word(&w, subject);
-		text = at + strlen(PLACEHOLDER);
-	}
-	wb_str(&w, text);
-	wb_u8(&w, '\0');
-	result = xstrdup((const char *)w.p);
-	wb_free(&w);
-	return result;
+	while (*text != '\0')
+		if (strncmp(text, FIRST_WORD, strlen(FIRST_WORD)) == 0) {
+			put_shell_word(&w, str_or(first, ""));
+			text += strlen(FIRST_WORD);
+		} else if (strncmp(text, SECOND_WORD,
+		    strlen(SECOND_WORD)) == 0) {
+			put_shell_word(&w, str_or(second, ""));
+			text += strlen(SECOND_WORD);
+		} else
+			wb_u8(&w, (uint8_t)*text++);
+	return wb_detach_str(&w);
 }
 
 void
@@ -99,10 +98,14 @@ condition_report_add(struct condition_report *r, const struct condition *from,
 	c->severity = xstrdup(severity_names[row->severity]);
 	c->node = xstrdup(node);
 	c->subject = one_line(from->subject, CONDITION_SUBJECT_MAX);
-	c->summary = expand(row->summary, c->subject);
+	c->summary = condition_text(row->summary, c->subject, NULL);
 	c->evidence = one_line(from->evidence, CONDITION_EVIDENCE_MAX);
-	c->guess = expand(row->guess, c->subject);
-	c->fix = expand(row->fix, c->subject);
+	c->guess = condition_text(row->guess, c->subject, NULL);
+	/* A command that was cut could mean something else. */
+	if (str_empty(from->fix) || strlen(from->fix) > CONDITION_EVIDENCE_MAX)
+		c->fix = condition_text(row->fix, c->subject, NULL);
+	else
+		c->fix = one_line(from->fix, CONDITION_EVIDENCE_MAX);
 	c->page = xstrdup(row->page);
 	c->since = from->since;
 }
@@ -130,6 +133,9 @@ names_of(size_t kind)
 	case CONDITION_TOKEN_EXPIRING:
 	case CONDITION_PUBLIC_WITHOUT_SECURITY:
 	case CONDITION_RESTART_NEEDED:
+	case CONDITION_START_WOULD_DIFFER:
+	case CONDITION_UNIT_DISABLED:
+	case CONDITION_DNS_DENIES_ALL:
 	case CONDITION_DNS_NOT_ALLOWED:
 	case CONDITION_LOG_DROPPED:
 	case CONDITION_LIMIT_NEAR:
@@ -156,6 +162,7 @@ condition_report_hide(struct condition_report *r, bool nodes, bool services)
 	char			 subject[] = HIDDEN;
 	char			 needs_nodes[] = NEEDS "nodes.";
 	char			 needs_all[] = NEEDS "nodes and services.";
+	char			 repeat[] = "Check again with such a token.";
 	enum names		 names;
 
 	for (size_t i = 0; i < r->conditions.n; i++) {
@@ -170,6 +177,9 @@ condition_report_hide(struct condition_report *r, bool nodes, bool services)
 		    .subject = str_empty(c->subject) ? NULL : subject,
 		    .evidence = names == NAMES_NODES ? needs_nodes :
 		    needs_all };
+		if (kind_of(c) != CONDITION_KINDS &&
+		    strstr(condition_rows[kind_of(c)].fix, FIRST_WORD) != NULL)
+			bare.fix = repeat;
 		condition_report_add(&shown, &bare, str_or(c->node, ""));
 		schema_clear(&condition_schema, c);
 	}
@@ -231,6 +241,38 @@ condition_report_merge(struct condition_report *r,
 		if (!has_skipped(r, &other->skipped.item[i]))
 			schema_copy(&skipped_check_schema, VEC_ADD(&r->skipped),
 			    &other->skipped.item[i]);
+}
+
+void
+condition_report_has_leader(struct condition_report *r)
+{
+	struct condition_report	 kept = { .conditions.set = true };
+	struct condition	*c, local;
+	char			 evidence[] = "It has known no leader for "
+				    "several seconds, but a server has just "
+				    "confirmed that there is one.";
+
+	/* That leader could be the other cluster's. */
+	for (size_t i = 0; i < r->conditions.n; i++)
+		if (kind_of(&r->conditions.item[i]) == CONDITION_SECOND_CLUSTER)
+			return;
+	for (size_t i = 0; i < r->conditions.n; i++) {
+		c = &r->conditions.item[i];
+		if (kind_of(c) == CONDITION_NO_LEADER) {
+			local = (struct condition){ .subject = c->node,
+			    .evidence = evidence, .since = c->since };
+			local.kind = xstrdup(
+			    condition_name(CONDITION_LEADER_UNREACHABLE));
+			condition_report_add(&kept, &local, c->node);
+			free(local.kind);
+		} else if (kind_of(c) != CONDITION_SERVERS_SILENT) {
+			*(struct condition *)VEC_ADD(&kept.conditions) = *c;
+			continue;
+		}
+		schema_clear(&condition_schema, c);
+	}
+	free(r->conditions.item);
+	r->conditions = kept.conditions;
 }
 
 /* Lower is worse: first by severity, and then by the order of the table. */

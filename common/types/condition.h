@@ -33,7 +33,9 @@ SCHEMA_DECLARE(skipped_check, SKIPPED_CHECK)
 	F(T, LIST, condition, conditions, "Conditions", S_EMPTY, NULL)	\
 	F(T, LIST, skipped_check, skipped, "NotChecked", S_EMPTY, NULL)	\
 	/* The servers that the sender knows to be alive, by name. */	\
-	F(T, STRS, , servers, "Servers", S_NOJSON, NULL)
+	F(T, STRS, , servers, "Servers", S_NOJSON, NULL)		\
+	/* The sender is a server that knows a leader right now. */	\
+	F(T, BOOL, , has_leader, "HasLeader", S_OPT|S_OMIT|S_NOJSON, NULL)
 SCHEMA_DECLARE(condition_report, CONDITION_REPORT)
 
 /* Node is the server.  Caller is a member whose own token the request has. */

@@ -1,7 +1,8 @@
 /*
  * doctor: prints the conditions of this node and of the servers.  The daemons
  * find them.  This command adds only those of an agent that does not respond,
- * those that only a program on the host can see, and those of inquiry.h.
+ * those that only a program on the host can see, and those that depend on the
+ * caller's token (inquiry.h and refusals.h).
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,6 +18,8 @@
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/doctor/inquiry.h"
 #include "discoctl/doctor/listeners.h"
+#include "discoctl/doctor/lookups.h"
+#include "discoctl/doctor/refusals.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/host_check.h"
 #include "discoctl/lib/socket.h"
@@ -64,14 +67,18 @@ explain_silence(const struct ctl *c, const char *log_dir,
 /* ---- the host ---- */
 
 static void
-check_dns(const struct json *self, struct condition_report *r)
+check_dns(struct ctl *c, const struct json *self, struct condition_report *r)
 {
+	bool	 intended = host_resolver_is_intended(self);
 	char	*fault = host_dns_fault(self);
 
 	if (fault != NULL)
 		conditions_add(r, CONDITION_DNS_UNREACHABLE, "", "%s", fault);
-	else if (host_resolver_is_intended(self) &&
-	    (fault = host_resolver_fault(self)) != NULL)
+	else if (!intended && !host_resolver_is_local())
+		return;
+	else if ((fault = host_resolver_fault(self)) == NULL)
+		lookups_try(c, self, r);
+	else if (intended)
 		conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "", "%s",
 		    fault);
 	free(fault);
@@ -119,7 +126,7 @@ check_host(struct ctl *c, const struct json *self, struct condition_report *r)
 
 	if (!target_is_local(&c->target) || !host_has_agent(self))
 		return;
-	check_dns(self, r);
+	check_dns(c, self, r);
 	if (!addr_names_loopback(address) && request(c, "GET",
 	    "/v1/agent/services", NULL, NULL, &services) == 0 &&
 	    services.json != NULL)
@@ -137,6 +144,7 @@ add_own_findings(struct ctl *c, struct condition_report *r)
 	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
 		return;
 	check_host(c, self.json, r);
+	refusals_report(c, r);
 	inquire_intentions(c, r);
 	inquire_primaries(c, self.json, r);
 	condition_report_sort(r);

@@ -13,16 +13,6 @@
 
 #define REQUESTS_MAX	8	/* upstreams, or datacenters */
 
-static bool
-shows_outage(const struct condition_report *r)
-{
-	for (size_t i = 0; i < r->conditions.n; i++)
-		if (strcmp(str_or(r->conditions.item[i].severity, ""),
-		    "critical") == 0)
-			return true;
-	return conditions_have(r, CONDITION_DATACENTER_UNREACHABLE);
-}
-
 /* If it returns true, the response has JSON, and the caller frees it. */
 static bool
 get(struct ctl *c, const char *path, struct answer *response)
@@ -60,9 +50,13 @@ check_sidecar(struct ctl *c, const struct sidecar_status *s, size_t limit,
 		n++;
 		denial = why_mesh_denial(c, service, path->upstream,
 		    path->datacenter);
-		if (denial != NULL)
-			conditions_add(r, CONDITION_UPSTREAM_DENIED, service,
-			    "%s", denial);
+		if (denial == NULL)
+			continue;
+		conditions_add(r, CONDITION_UPSTREAM_DENIED, service, "%s",
+		    denial);
+		conditions_advise(r, "To allow it, run on a server: discoctl "
+		    "intention create -replace -allow {} {2}", service,
+		    path->upstream);
 		free(denial);
 	}
 	return n;
@@ -76,7 +70,7 @@ inquire_intentions(struct ctl *c, struct condition_report *r)
 	size_t			left = REQUESTS_MAX;
 
 	if (!conditions_have(r, CONDITION_UPSTREAM_FAILING) ||
-	    shows_outage(r) || !get(c, SIDECARS_PATH, &all))
+	    conditions_show_outage(r) || !get(c, SIDECARS_PATH, &all))
 		return;
 	for (const struct json *j = all.json->child; j != NULL; j = j->next) {
 		free(mesh_decode(&sidecar_status_schema, j, &s));
@@ -117,7 +111,7 @@ inquire_primaries(struct ctl *c, const struct json *self,
 	struct answer		 all;
 	size_t			 n = 0;
 
-	if (!is_true(config, "Server") || shows_outage(r) ||
+	if (!is_true(config, "Server") || conditions_show_outage(r) ||
 	    !is_true(json_get(self, "DebugConfig"), "ACLsEnabled") ||
 	    !get(c, "/v1/catalog/datacenters", &all))
 		return;

@@ -62,6 +62,15 @@ conditions_have(const struct condition_report *r, enum condition_kind kind)
 	return false;
 }
 
+bool
+conditions_show_outage(const struct condition_report *r)
+{
+	for (size_t i = 0; i < r->conditions.n; i++)
+		if (str_equal(r->conditions.item[i].severity, "critical"))
+			return true;
+	return conditions_have(r, CONDITION_DATACENTER_UNREACHABLE);
+}
+
 void
 conditions_add(struct condition_report *r, enum condition_kind kind,
     const char *subject, const char *fmt, ...)
@@ -76,6 +85,16 @@ conditions_add(struct condition_report *r, enum condition_kind kind,
 	va_end(ap);
 	condition_report_add(r, &c, "");
 	schema_clear(&condition_schema, &c);
+}
+
+void
+conditions_advise(struct condition_report *r, const char *text,
+    const char *first, const char *second)
+{
+	struct condition *last = &r->conditions.item[r->conditions.n - 1];
+
+	free(last->fix);
+	last->fix = condition_text(text, first, second);
 }
 
 void

@@ -19,10 +19,15 @@ int conditions_decode(const struct answer *, struct condition_report *);
  */
 void conditions_brief(struct ctl *, struct strs *lines);
 bool conditions_have(const struct condition_report *, enum condition_kind);
+/* Returns true if a request to the servers could wait for a long time. */
+bool conditions_show_outage(const struct condition_report *);
 /* Appends a finding of this command, with its evidence.  It has no node. */
 void conditions_add(struct condition_report *, enum condition_kind,
     const char *subject, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+/* Replaces the fix of the finding that was added last; see condition_text(). */
+void conditions_advise(struct condition_report *, const char *text,
+    const char *first, const char *second);
 /* Warns on standard error if this node has signs of a second cluster. */
 void conditions_warn_of_split(struct ctl *);
 

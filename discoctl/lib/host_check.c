@@ -1,8 +1,10 @@
 /*
  * The tests of the host; see host_check.h.
  */
+#include <arpa/nameser.h>
 #include <glob.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -74,25 +76,63 @@ host_dns_fault(const struct json *self)
 	return fault;
 }
 
-char *
-host_resolver_fault(const struct json *self)
+/* Looks up a name as a program does, and returns as getaddrinfo(). */
+static int
+resolve(const char *name, int family)
 {
-	const struct addrinfo	 hints = { .ai_family = AF_INET };
+	const struct addrinfo	 hints = { .ai_family = family };
 	struct addrinfo		*found;
-	char			*name = test_name(self), *fault = NULL;
 	int			 error;
 
-	if (name == NULL)
-		return NULL;
 	/* By default, each name server that is down takes ten seconds. */
 	(void)setenv("RES_OPTIONS", "timeout:3 attempts:1", 0);
 	if ((error = getaddrinfo(name, NULL, &hints, &found)) == 0)
 		freeaddrinfo(found);
-	else
+	return error;
+}
+
+char *
+host_resolver_fault(const struct json *self)
+{
+	char	*name = test_name(self), *fault = NULL;
+	int	 error;
+
+	if (name != NULL && (error = resolve(name, AF_INET)) != 0)
 		xasprintf(&fault, "A lookup of the test name %s failed with: "
 		    "%s.", name, gai_strerror(error));
 	free(name);
 	return fault;
+}
+
+char *
+host_lookup_fault(const struct json *self, const char *name)
+{
+	const char	*server = dns_query_address(self);
+	char		*fault = NULL;
+	int		 error;
+
+	if (server != NULL && (error = resolve(name, AF_UNSPEC)) != 0 &&
+	    dns_query(server, name) == ns_r_noerror)
+		xasprintf(&fault, "The agent has an answer for %s, but a "
+		    "lookup through the host's resolver failed with: %s.", name,
+		    gai_strerror(error));
+	return fault;
+}
+
+/* Without a name server in the file, the resolver uses this host. */
+bool
+host_resolver_is_local(void)
+{
+	FILE	*file = fopen("/etc/resolv.conf", "re");
+	char	 line[256], server[64] = "127.0.0.1";
+
+	if (file == NULL)
+		return true;
+	while (fgets(line, sizeof(line), file) != NULL &&
+	    sscanf(line, " nameserver %63s", server) != 1)
+		continue;
+	(void)fclose(file);
+	return addr_names_loopback(server);
 }
 
 bool

@@ -27,5 +27,12 @@ char *host_dns_fault(const struct json *self);
 char *host_resolver_fault(const struct json *self);
 /* Returns true if the resolver shows signs of having been set up for disco. */
 bool host_resolver_is_intended(const struct json *self);
+/* Returns true if the resolver sends its queries to this host. */
+bool host_resolver_is_local(void);
+/*
+ * Returns a sentence, which the caller frees, if the agent answers the name but
+ * the host's resolver finds no address.  Otherwise it returns NULL.
+ */
+char *host_lookup_fault(const struct json *self, const char *name);
 
 #endif

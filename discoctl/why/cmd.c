@@ -15,13 +15,13 @@
 #include "common/types/lease.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
-#include "discoctl/lib/history_format.h"
 #include "discoctl/lib/host_check.h"
 #include "discoctl/lib/socket.h"
 #include "discoctl/why/attempt.h"
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
+#include "discoctl/why/traces.h"
 #include "discoctl/why/virtual.h"
 
 #define ID_PREFIX_MIN	8	/* a shorter bare name is not taken for an ID */
@@ -29,14 +29,12 @@
 #define DATACENTERS_MAX	8	/* that are asked for a missing service */
 #define WATCH_S		2
 #define SETTLE_S	4	/* for DNS to catch up with the catalog */
-#define HISTORY		"/v1/disco/history?"
 #define KEY_HISTORY	"/v1/disco/kv/history/"
-#define HISTORY_MAX	3	/* of its last lines */
 
 /* Answers that live as long as the facts that point into them. */
 enum {
 	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
-	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, VERDICT, VERSIONS,
+	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, VERDICT, VERSIONS,
 	PROXIES, NANSWERS
 };
 
@@ -63,8 +61,7 @@ ask(struct asking *a, int which, const char *start, const char *name,
 	if (a->name.datacenter != NULL &&
 	    strncmp(start, "/v1/agent/", 10) != 0 &&
 	    (strncmp(start, "/v1/disco/", 10) != 0 ||
-	    strcmp(start, KEY_HISTORY) == 0 ||
-	    strncmp(start, HISTORY, strlen(HISTORY)) == 0))
+	    strcmp(start, KEY_HISTORY) == 0))
 		add_param(&path, "dc", a->name.datacenter);
 	if (stale || a->ctl->target.stale)
 		add_param(&path, "stale", "1");
@@ -427,9 +424,6 @@ find_out(struct asking *a, const char *text)
 		ask_dns_of_bare(a);
 	if (!has_rows(a->f.main.json))
 		ask_around(a);
-	if (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE)
-		(void)ask(a, PAST, a->name.kind == WHY_NODE ? HISTORY "node=" :
-		    HISTORY "service=", a->name.name, false);
 	return 0;
 }
 
@@ -443,10 +437,43 @@ asking_clear(struct asking *a)
 	why_name_clear(&a->name);
 }
 
-static void
-try_dns(const struct json *self, struct why *w)
+/* Returns the name that programs look up, or NULL.  The caller frees it. */
+static char *
+full_name(const struct asking *a)
 {
-	char	*fault = host_dns_fault(self);
+	char *name = NULL;
+
+	if (!a->name.bare || a->name.kind == WHY_DNS)
+		return xstrdup(a->f.asked);
+	if (a->name.datacenter == NULL)
+		xasprintf(&name, "%s.%s.%s", a->name.name, a->name.kind ==
+		    WHY_NODE ? "node" : "service", a->f.domain);
+	return name;
+}
+
+/* The verdict is what a program gets, and not only what the agent answers. */
+static void
+try_lookup(const struct asking *a, struct why *w)
+{
+	char *name = full_name(a), *fault;
+
+	if (name != NULL &&
+	    (fault = host_lookup_fault(a->ans[SELF].json, name)) != NULL) {
+		free(w->verdict);
+		xasprintf(&w->verdict, "%s does not resolve for programs on "
+		    "this host", a->f.asked);
+		w->status = WHY_NOT_ANSWERED;
+		strs_add(&w->hints, fault);
+		free(fault);
+	}
+	free(name);
+}
+
+static void
+try_dns(const struct asking *a, struct why *w)
+{
+	const struct json	*self = a->ans[SELF].json;
+	char			*fault = host_dns_fault(self);
 
 	if (fault != NULL)
 		strs_add(&w->hints, fault);
@@ -454,6 +481,8 @@ try_dns(const struct json *self, struct why *w)
 		strs_add(&w->hints, "Programs on this host must query the "
 		    "agent directly, because the host's resolver does not use "
 		    "disco; see docs/guides/dns.md.");
+	else
+		try_lookup(a, w);
 	free(fault);
 }
 
@@ -480,7 +509,21 @@ try_from_here(struct asking *a, struct why *w)
 		return;
 	try_instances(a, w);
 	if (host_has_agent(a->ans[SELF].json))
-		try_dns(a->ans[SELF].json, w);
+		try_dns(a, w);
+}
+
+/* Only the agent that has refused a registration knows of it. */
+static void
+add_refusals(const struct asking *a, struct why *w)
+{
+	char *hint;
+
+	if (traces_refusals(a->ctl, &a->name, w) || !w->unknown || !a->f.acls)
+		return;
+	xasprintf(&hint, "%s shows you no refused registration of it. If "
+	    "another host provides it, run this command there.", a->f.node);
+	strs_add(&w->hints, hint);
+	free(hint);
 }
 
 /* Repeats the diagnosis for a while if DNS and the catalog disagree. */
@@ -498,6 +541,7 @@ diagnose(struct asking *a, const char *name, struct why *w)
 			why_judge(&a->f, w);
 		if (!w->unsettled || waited == SETTLE_S) {
 			try_from_here(a, w);
+			add_refusals(a, w);
 			return 0;
 		}
 		why_clear(w);
@@ -670,7 +714,8 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 		return WHY_NOT_KNOWN;
 	}
 	status = w.status;
-	history_last(a.ans[PAST].json, HISTORY_MAX, &past);
+	if (destination == NULL && !why_no_servers(&a.f.main))
+		traces_history(c, &a.name, &past);
 	if (status != WHY_ANSWERED)
 		conditions_brief(c, &problems);
 	wb_init(&b, 0);

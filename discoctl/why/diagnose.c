@@ -175,7 +175,7 @@ report_bad_default_token(const struct why_facts *f, struct why *w, int status)
 	    node, f->main.status == 200 ? ", or acl.tokens.dns if that is set" :
 	    "");
 	hint(w, "That token has expired or been deleted. Replace it on %s with "
-	    "\"discoctl acl set-agent-token default TOKEN\", and in the "
+	    "\"discoctl acl set-agent-token default\", and in the "
 	    "configuration if it is set there. If acl.tokens.dns is set, DNS "
 	    "uses that token instead.", node);
 }
@@ -546,10 +546,7 @@ judge_unknown(const struct why_facts *f, struct why *w, const char *what)
 	    "%s does not resolve: there is no %s named \"%s\"%s", f->asked,
 	    what, f->name->name, near);
 	free(near);
-	if (f->acls)
-		hint(w, "If the servers rejected its registration, only its "
-		    "own agent knows. Run this command on the host that "
-		    "provides it.");
+	w->unknown = true;
 }
 
 /* Points out the first instance that only its own host can reach. */

@@ -99,6 +99,7 @@ struct why_item {
 struct why {
 	int		 status;
 	bool		 unsettled;	/* DNS and the catalog disagree */
+	bool		 unknown;	/* nothing has that name */
 	char		*verdict;	/* the first line */
 	struct why_item	*item;		/* those left out come first */
 	size_t		 n;

@@ -816,6 +816,9 @@ build_checks(const struct build *b, struct defs *d)
 	defs_check_all(d, scripts_in_files(v), &c->warnings, b->p);
 	c->services = d->services;
 	c->checks = d->checks;
+	strs_copy(&c->service_at, &d->service_at);
+	strs_copy(&c->check_at, &d->check_at);
+	strmap_copy(&c->repeated, &d->repeated);
 	memset(&d->services, 0, sizeof(d->services));
 	memset(&d->checks, 0, sizeof(d->checks));
 

@@ -411,7 +411,7 @@ check_unenrolled(const struct flags *f, const struct values *v,
 
 	if (f->ticket != NULL || !is_enrolled(mark, v))
 		secure_check(v, f->ticket, f->dev, p);
-	else
+	else if (f->dev || v_str(v, KEY_DATA_DIR) != NULL)
 		problem(p, mark, "this host belongs to a secure cluster, but "
 		    "the data directory has no credentials; to enroll it "
 		    "again, run \"discoctl ticket [-server] -node=NAME\" on a "
@@ -459,7 +459,8 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	intro_token(c, p);
 	c->has_kept = !c->secured && kept_defaults(c->values, dir, &c->kept, p);
 	version_defaults(c->values, p);
-	if (!c->secured && running == NULL)
+	/* After an error, the credentials may only be unreadable. */
+	if (!c->secured && running == NULL && p->line.n == 0)
 		check_unenrolled(f, c->values, p);
 	state = dir == NULL ? NULL : config_secure_path(dir, SECURE_STATE_FILE);
 	if (running != NULL)
@@ -518,8 +519,8 @@ load_save(const struct flags *f, const char *cwd, struct config *c,
 }
 
 static enum config_result
-load(int argc, char **argv, const struct config *running, struct config *c,
-    char *err, size_t errlen)
+load(int argc, char **argv, const struct config *running, bool trial,
+    struct config *c, char *err, size_t errlen)
 {
 	char host[HOST_NAME_MAX + 1] = "", cwd[PATH_MAX] = "/";
 	char temp[TEMP_NAME_MAX];
@@ -540,6 +541,10 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 	env.temp_dir = temp_name(temp);
 	env.running = running;
 	flags_parse(&f, argc, argv, cwd, &p);
+	if (trial && f.what != FLAGS_RUN)
+		problem(&p, NULL, "an option makes discod exit at once");
+	if (trial)
+		f.what = FLAGS_TRIAL;
 	if (f.service)
 		service_sources(&f.sources);
 	image_paths(&f.sources, cwd);
@@ -592,7 +597,13 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 enum config_result
 config_load(int argc, char **argv, struct config *c, char *err, size_t errlen)
 {
-	return load(argc, argv, NULL, c, err, errlen);
+	return load(argc, argv, NULL, false, c, err, errlen);
+}
+
+enum config_result
+config_try(int argc, char **argv, struct config *c, char *err, size_t errlen)
+{
+	return load(argc, argv, NULL, true, c, err, errlen);
 }
 
 /* Reads the command line of a start.  Returns false if it asks for none. */
@@ -707,7 +718,8 @@ enum config_result
 config_reload(const struct config *running, struct config *c, char *err,
     size_t errlen)
 {
-	return load(running->argc, running->argv, running, c, err, errlen);
+	return load(running->argc, running->argv, running, false, c, err,
+	    errlen);
 }
 
 void
@@ -753,6 +765,9 @@ config_clear(struct config *c)
 	strs_clear(&c->need_restart);
 	strs_clear(&c->unread);
 	strs_clear(&c->with_secrets);
+	strs_clear(&c->service_at);
+	strs_clear(&c->check_at);
+	strmap_clear(&c->repeated);
 	strmap_clear(&c->mistakes);
 	for (i = 0; i < (size_t)c->argc; i++)
 		free(c->argv[i]);

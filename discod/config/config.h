@@ -90,6 +90,10 @@ struct config {
 	struct strs		 need_restart;	/* keys that a reload skipped */
 	struct strs		 unread;	/* see sources_unread() */
 	struct strs		 with_secrets;	/* see sources_with_secrets() */
+	struct strs		 service_at, check_at;	/* "a.json:3:7" */
+	struct strmap		 repeated;	/* the place of a definition, and
+						   that of a later one with its
+						   ID */
 	struct strmap		 mistakes;	/* by key; see template.h */
 
 	struct values		*values;	/* as read; config_int.h */
@@ -152,6 +156,9 @@ char *config_kept_path(const char *data_dir);
  * value, with a warning. */
 enum config_result config_reload(const struct config *running,
     struct config *, char *err, size_t errlen);
+/* Loads as a start would, but writes and prints nothing. */
+enum config_result config_try(int argc, char **argv, struct config *,
+    char *err, size_t errlen);
 void config_clear(struct config *);
 
 /* Reads the addresses of this host into an empty list. */
@@ -184,8 +191,8 @@ bool config_listens_on(const struct listen_vec *, enum socket_kind,
  * directory or of certificates, or there is one more or less.
  */
 uint64_t config_stamp(const struct config *);
-/* The same for the .json and .hcl files alone. */
-uint64_t config_files_stamp(const struct config *);
+/* Returns false if it was read from a pipe or a device. */
+bool config_can_reread(const struct config *);
 /* The same for one file, which need not exist. */
 uint64_t config_file_stamp(const char *path);
 /*

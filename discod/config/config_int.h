@@ -24,6 +24,7 @@
  *	watches.c	watches
  *	print.c	what -n prints
  *	file_stamp.c	whether files have changed
+ *	compare.c	how two configurations differ
  *	debug_config.c	DebugConfig of agent/self
  *	config.c	the three calls of config.h, and what is outside: files,
  *			host name, interfaces, node-id
@@ -60,6 +61,8 @@ struct value {
 	bool		 former;	/* by a name that the key had: its own
 					   one counts, wherever it stands */
 	char		*where;		/* "a.json:3:7", "-node"; or NULL */
+	char		*overridden;	/* the place of another value that this
+					   one has replaced; or NULL */
 	char		*str;		/* T_STR */
 	char		*file;		/* KF_SECRET: holds str; or NULL */
 	char		*empty_variable; /* its name, if str is from one */
@@ -85,6 +88,7 @@ struct defs {
 	struct service_def_vec	 services;
 	struct check_def_vec	 checks;
 	struct strs		 service_at, check_at;
+	struct strmap		 repeated;	/* as in struct config */
 };
 
 /* ---- keys.c ---- */
@@ -111,6 +115,7 @@ void values_tree(struct values *, struct defs *, struct json *,
  * of those keys are added to kept. */
 void values_keep_fixed(struct values *, const struct values *running,
     const char *moving, struct strs *warnings, struct strs *kept);
+bool value_equal(const struct value *, const struct value *);
 const char *v_str(const struct values *, enum key);	/* NULL when empty */
 int64_t v_num(const struct values *, enum key);
 bool v_bool(const struct values *, enum key);
@@ -201,7 +206,7 @@ void secure_check(const struct values *, const char *ticket, bool dev,
 /* What a file is written in; BY_NAME: as its extension says. */
 enum syntax { SYNTAX_BY_NAME, SYNTAX_JSON, SYNTAX_HCL };
 enum flags_do { FLAGS_RUN, FLAGS_CHECK, FLAGS_SAVE, FLAGS_PREPARE,
-	FLAGS_HELP, FLAGS_VERSION };
+	FLAGS_TRIAL, FLAGS_HELP, FLAGS_VERSION };
 struct flags {
 	enum flags_do	 what;
 	bool		 dev;

@@ -44,26 +44,15 @@ visible(const struct dirent *d)
 	return d->d_name[0] != '.';
 }
 
-static int
-is_configuration(const struct dirent *d)
-{
-	const char *dot = strrchr(d->d_name, '.');
-
-	return visible(d) && dot != NULL &&
-	    (strcmp(dot, ".json") == 0 || strcmp(dot, ".hcl") == 0);
-}
-
-typedef int filter_fn(const struct dirent *);
-
-/* A directory counts only by those of its entries that the filter selects. */
+/* A directory counts by its visible entries. */
 static void
-add_path(uint64_t *stamp, const char *path, filter_fn *filter)
+add_path(uint64_t *stamp, const char *path)
 {
 	struct dirent **list;
 	char *file;
 	int i, n;
 
-	if ((n = scandir(path, &list, filter, alphasort)) == -1) {
+	if ((n = scandir(path, &list, visible, alphasort)) == -1) {
 		add_file(stamp, path);
 		return;
 	}
@@ -85,29 +74,45 @@ config_file_stamp(const char *path)
 	return stamp;
 }
 
-static uint64_t
-sources_stamp(const struct config *c, filter_fn *filter)
+/* Fills in the files and directories that the command line names. */
+static void
+source_paths(const struct config *c, struct strs *paths)
 {
-	uint64_t stamp = FNV_BASIS;
 	struct problems none = { 0 };
 	struct flags f;
-	size_t i;
 
 	flags_parse(&f, c->argc, c->argv, "/", &none);
 	if (f.service)
 		service_sources(&f.sources);
 	image_paths(&f.sources, "/");
-	for (i = 0; i < f.sources.n; i++)
-		add_path(&stamp, f.sources.item[i], filter);
+	strs_copy(paths, &f.sources);
 	flags_clear(&f);
 	strs_clear(&none.line);
-	return stamp;
 }
 
-uint64_t
-config_files_stamp(const struct config *c)
+static bool
+is_stream(const char *path)
 {
-	return sources_stamp(c, is_configuration);
+	struct stat st;
+
+	return path != NULL && (strncmp(path, "/dev/fd/", 8) == 0 ||
+	    (stat(path, &st) == 0 && !S_ISREG(st.st_mode) &&
+	    !S_ISDIR(st.st_mode)));
+}
+
+bool
+config_can_reread(const struct config *c)
+{
+	struct strs paths = { 0 };
+	bool stream = false;
+
+	source_paths(c, &paths);
+	for (size_t i = 0; i < paths.n; i++)
+		stream |= is_stream(paths.item[i]);
+	for (size_t i = 0; i < KEY_MAX; i++)
+		stream |= is_stream(c->values->v[i].file);
+	strs_clear(&paths);
+	return !stream;
 }
 
 uint64_t
@@ -119,14 +124,19 @@ config_stamp(const struct config *c)
 		KEY_HTTPS_CA_FILE, KEY_HTTPS_CA_PATH, KEY_HTTPS_CERT,
 		KEY_HTTPS_KEY
 	};
-	uint64_t stamp = sources_stamp(c, visible);
+	struct strs paths = { 0 };
+	uint64_t stamp = FNV_BASIS;
 	size_t i;
 
+	source_paths(c, &paths);
+	for (i = 0; i < paths.n; i++)
+		add_path(&stamp, paths.item[i]);
+	strs_clear(&paths);
 	for (i = 0; i < NELEM(keys); i++)
 		if (v_str(c->values, keys[i]) != NULL)
-			add_path(&stamp, v_str(c->values, keys[i]), visible);
+			add_path(&stamp, v_str(c->values, keys[i]));
 	for (i = 0; i < KEY_MAX; i++)
 		if (c->values->v[i].file != NULL)
-			add_path(&stamp, c->values->v[i].file, visible);
+			add_path(&stamp, c->values->v[i].file);
 	return stamp;
 }

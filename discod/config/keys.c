@@ -270,12 +270,21 @@ set_entries(struct value *v, const struct json *list)
 	}
 }
 
+/* Lists and maps grow, so only a single value can replace another. */
+static void
+note_override(struct value *v, const struct value *old)
+{
+	if (old->set && (!str_equal(v->str, old->str) || v->num != old->num ||
+	    v->real != old->real || v->truth != old->truth))
+		str_set(&v->overridden, old->where);
+}
+
 static void
 set_value(struct values *vs, enum key key, const struct json *n,
     const char *where, struct problems *p)
 {
 	const struct key_info *k = &config_keys[key];
-	struct value *v = &vs->v[key];
+	struct value *v = &vs->v[key], old = *v;
 
 	if (n->type == JSON_NULL)
 		return;
@@ -295,7 +304,7 @@ set_value(struct values *vs, enum key key, const struct json *n,
 		set_number(v, k, n, where, p);
 		break;
 	case T_STR:
-		str_set(&v->str, n->str);
+		v->str = xstrdup(n->str);
 		str_set(&v->file, NULL);
 		str_set(&v->empty_variable, NULL);
 		break;
@@ -323,6 +332,9 @@ set_value(struct values *vs, enum key key, const struct json *n,
 	case T_CHECKS:
 		break;
 	}
+	note_override(v, &old);
+	if (old.str != v->str)
+		free(old.str);
 	v->set = where != NULL;
 	v->former = false;
 	str_set(&v->where, where);
@@ -392,6 +404,7 @@ static void
 value_clear(struct value *v)
 {
 	free(v->where);
+	free(v->overridden);
 	free(v->str);
 	free(v->file);
 	free(v->empty_variable);
@@ -415,6 +428,7 @@ value_copy(struct value *to, const struct value *from)
 	value_clear(to);
 	*to = *from;
 	to->where = xstrdup(from->where);
+	to->overridden = xstrdup(from->overridden);
 	to->str = xstrdup(from->str);
 	to->file = xstrdup(from->file);
 	to->empty_variable = xstrdup(from->empty_variable);
@@ -422,7 +436,7 @@ value_copy(struct value *to, const struct value *from)
 	strmap_copy(&to->map, &from->map);
 }
 
-static bool
+bool
 value_equal(const struct value *a, const struct value *b)
 {
 	return strcmp(str_or(a->str, ""), str_or(b->str, "")) == 0 &&

@@ -142,6 +142,8 @@ strs_drop(struct strs *s, size_t i)
 	s->n--;
 }
 
+#define REPEATED_MAX	16	/* definitions that doctor can name */
+
 /* A growing list of thousands of services must not cost their square. */
 struct by_id { const char *id; size_t i; };
 
@@ -157,7 +159,7 @@ by_id_order(const void *a, const void *b)
 /* Marks in drop[] whichever is followed by another of the same id. */
 static void
 find_repeated(struct by_id *v, size_t n, bool *drop, const char *kind,
-    const struct strs *at, struct strs *warnings)
+    const struct strs *at, struct strmap *repeated, struct strs *warnings)
 {
 	size_t i;
 
@@ -166,6 +168,9 @@ find_repeated(struct by_id *v, size_t n, bool *drop, const char *kind,
 		if (strcmp(v[i].id, v[i + 1].id) != 0)
 			continue;
 		drop[v[i].i] = true;
+		if (repeated->n < REPEATED_MAX)
+			strmap_put(repeated, at->item[v[i].i],
+			    at->item[v[i + 1].i]);
 		warning(warnings, at->item[v[i].i], "%s \"%s\" is defined "
 		    "again at %s; the later definition is used", kind, v[i].id,
 		    at->item[v[i + 1].i]);
@@ -181,7 +186,8 @@ drop_repeated_services(struct defs *d, struct strs *warnings)
 
 	for (i = 0; i < n; i++)
 		v[i] = (struct by_id){ str_or(d->services.item[i].id, ""), i };
-	find_repeated(v, n, drop, "service", &d->service_at, warnings);
+	find_repeated(v, n, drop, "service", &d->service_at, &d->repeated,
+	    warnings);
 	for (i = 0; i < n; i++) {
 		if (drop[i]) {
 			schema_clear(&service_def_schema,
@@ -204,7 +210,8 @@ drop_repeated_checks(struct defs *d, struct strs *warnings)
 
 	for (i = 0; i < n; i++)
 		v[i] = (struct by_id){ str_or(d->checks.item[i].id, ""), i };
-	find_repeated(v, n, drop, "check", &d->check_at, warnings);
+	find_repeated(v, n, drop, "check", &d->check_at, &d->repeated,
+	    warnings);
 	for (i = 0; i < n; i++) {
 		if (drop[i]) {
 			schema_clear(&check_def_schema, &d->checks.item[i]);
@@ -336,5 +343,6 @@ defs_clear(struct defs *d)
 	free(d->checks.item);
 	strs_clear(&d->service_at);
 	strs_clear(&d->check_at);
+	strmap_clear(&d->repeated);
 	memset(d, 0, sizeof(*d));
 }

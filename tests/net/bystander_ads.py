@@ -411,7 +411,7 @@ READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     session/list event/list query connect/intentions config/service-intentions
     config/service-defaults internal/ui/services internal/ui/node/node4 disco/status
     disco/conditions?cluster disco/checks disco/checks/{TAKEN_CHECK} disco/sidecars disco/degraded
-    disco/unsynced disco/history?node=node4 disco/kv/history/?recurse""".split()
+    disco/refused disco/unsynced disco/history?node=node4 disco/kv/history/?recurse""".split()
 
 
 def read_everything(t):

@@ -566,7 +566,8 @@ KINDS = {
     "GET /v1/disco/dns/explain": rows(lambda d: ("?service=" + d.one(SERVICES), None)),
     **each(rows(), """GET /v1/agent/services, GET /v1/agent/checks, GET /v1/agent/members,
            GET /v1/disco/checks, GET /v1/disco/degraded, GET /v1/disco/alone,
-           GET /v1/disco/unsynced, GET /v1/disco/untold, GET /v1/disco/sidecars"""),
+           GET /v1/disco/unsynced, GET /v1/disco/untold, GET /v1/disco/sidecars,
+           GET /v1/disco/refused"""),
 
     # Operating the agent and the cluster.
     **each(needs("agent:read"), "GET /v1/agent/version"),

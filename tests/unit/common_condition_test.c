@@ -148,6 +148,55 @@ START_TEST(merged_reports_are_sorted_by_severity_and_cause)
 }
 END_TEST
 
+START_TEST(advice_quotes_its_words_and_is_hidden_with_them)
+{
+	struct condition_report	full = { 0 };
+
+	condition_set(CONDITION_UPSTREAM_FAILING, "web", "fails");
+	condition_advise(CONDITION_UPSTREAM_FAILING, "web", "why {} {2}", "{2}",
+	    "a b");
+	ck_assert_uint_eq(shown(0), 1);
+	condition_report_add(&full, &report.conditions.item[0], "n");
+	ck_assert_str_eq(full.conditions.item[0].fix, "why '{2}' 'a b'");
+	add(&full, CONDITION_SERVICE_IN_MAINTENANCE, "n", "web");
+	condition_report_hide(&full, true, false);
+	ck_assert_ptr_null(strstr(full.conditions.item[0].fix, "a b"));
+	ck_assert_ptr_null(strstr(full.conditions.item[1].fix, "-service="));
+	schema_clear(&condition_report_schema, &full);
+}
+END_TEST
+
+START_TEST(no_command_has_a_placeholder)
+{
+	regex_t	regex;
+
+	ck_assert_int_eq(regcomp(&regex, "(discoctl|ping)[^.]* [A-Z]{4,}",
+	    REG_EXTENDED | REG_NOSUB), 0);
+	for (size_t kind = 0; kind < CONDITION_KINDS; kind++) {
+		add(&report, (enum condition_kind)kind, "n", "x");
+		ck_assert_msg(regexec(&regex, report.conditions.item[kind].fix,
+		    0, NULL, 0) != 0, "%s", report.conditions.item[kind].fix);
+	}
+	regfree(&regex);
+}
+END_TEST
+
+START_TEST(a_leader_makes_no_leader_a_fault_of_one_node)
+{
+	add(&report, CONDITION_SERVERS_SILENT, "client", "");
+	add(&report, CONDITION_NO_LEADER, "follower", "");
+	condition_report_has_leader(&report);
+	ck_assert_uint_eq(report.conditions.n, 1);
+	ck_assert_str_eq(report.conditions.item[0].kind, "leader-unreachable");
+	ck_assert_str_eq(report.conditions.item[0].subject, "follower");
+
+	add(&report, CONDITION_NO_LEADER, "follower", "");
+	add(&report, CONDITION_SECOND_CLUSTER, "other", "follower");
+	condition_report_has_leader(&report);
+	ck_assert_str_eq(report.conditions.item[1].kind, "no-leader");
+}
+END_TEST
+
 START_TEST(the_manual_lists_every_kind_with_its_severity)
 {
 	const struct condition	*c;
@@ -186,6 +235,9 @@ main(void)
 	tcase_add_test(tc, a_flood_is_bounded);
 	tcase_add_test(tc, a_subject_stays_one_word_of_a_command);
 	tcase_add_test(tc, merged_reports_are_sorted_by_severity_and_cause);
+	tcase_add_test(tc, advice_quotes_its_words_and_is_hidden_with_them);
+	tcase_add_test(tc, no_command_has_a_placeholder);
+	tcase_add_test(tc, a_leader_makes_no_leader_a_fault_of_one_node);
 	tcase_add_test(tc, the_manual_lists_every_kind_with_its_severity);
 	return unit_case_run("common_condition", tc);
 }

@@ -3,6 +3,7 @@
  * node.  discod keeps the list, and sends it whenever it changes.
  */
 #include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -46,6 +47,7 @@ server_conditions_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	struct condition_report	 report;
+	struct query_meta	 now = { 0 };
 	struct member_row	*row;
 	bool			 hidden = false;
 	bool			 member = is_member(srv, r->acl, req);
@@ -55,6 +57,8 @@ server_conditions_read(struct server *srv, const void *req,
 	schema_copy(&condition_report_schema, &report, &srv->conditions);
 	condition_report_hide(&report, nodes || member,
 	    nodes && reads_all(r->acl, ACL_SERVICE));
+	server_freshness(srv, &now);
+	report.has_leader = now.known_leader;
 	strs_clear(&report.servers);
 	SERVER_MEMBERS_FOREACH(row, srv) {
 		if (row->m.status != MEMBER_ALIVE ||

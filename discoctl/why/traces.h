@@ -1,0 +1,16 @@
+/*
+ * What is left of a name that the catalog does not have: the writes that this
+ * agent has refused, and the history of a service or node that has gone.
+ */
+#ifndef DISCOCTL_WHY_TRACES_H
+#define DISCOCTL_WHY_TRACES_H
+
+#include "discoctl/lib/ctl.h"
+#include "discoctl/why/diagnose.h"
+
+/* Adds hints for the refused writes.  Returns true if there are any. */
+bool traces_refusals(struct ctl *, const struct why_name *, struct why *);
+/* Adds the last lines of the name's history. */
+void traces_history(struct ctl *, const struct why_name *, struct strs *lines);
+
+#endif

@@ -1,0 +1,22 @@
+/*
+ * The trial of the next start: would it succeed, and give what is running now?
+ *
+ * The trial loads the configuration with the code of a real start, and with the
+ * options that the service manager would pass today.  Its result is the source
+ * of all conditions about edits that are broken, unapplied or overridden.
+ */
+#ifndef DISCOD_NEXT_START_H
+#define DISCOD_NEXT_START_H
+
+#include "discod/parent.h"
+
+/* Call this after the start and after each reload.  error is NULL on success. */
+void next_start_loaded(struct parent *, const char *error);
+/*
+ * Updates the conditions.  Unless a user is waiting for the result, it looks for
+ * new changes only once a minute.
+ */
+void next_start_check(struct parent *, bool on_request);
+void next_start_free(struct parent *);
+
+#endif
