@@ -214,6 +214,7 @@ names_park(struct names *ns, const struct origin *o, const uint8_t *q,
 	TAILQ_INSERT_TAIL(&p->name->parked, p, name_entry);
 	TAILQ_INSERT_TAIL(&ns->age, p, age_entry);
 	ns->nparked++;
+	ns->nturn += p->name == ns->turn;
 	return 0;
 }
 
@@ -223,6 +224,7 @@ name_unpark(struct names *ns, struct parked *p, bool failed)
 	TAILQ_REMOVE(&p->name->parked, p, name_entry);
 	TAILQ_REMOVE(&ns->age, p, age_entry);
 	ns->nparked--;
+	ns->nturn -= p->name == ns->turn;
 	ns->ops->wake(p, failed, ns->arg);
 	free(p);
 }
@@ -242,6 +244,7 @@ name_wake_all(struct names *ns, struct name *e, bool failed)
 		more = p != last;
 		name_unpark(ns, p, failed);
 	}
+	names_take_turns(ns);
 }
 
 /* ---- questions ---- */
@@ -253,11 +256,23 @@ may_ask(const struct names *ns, bool has_view)
 	return ns->nwaiting < (has_view ? 2 : 1) * NAMES_UNKNOWN_MAX;
 }
 
+/* A flood of unknown names leaves room for the queries of running lookups. */
 static enum found
-refuse_lookup(struct names *ns)
+wait_for_turn(struct names *ns)
 {
-	ns->refused_lookups++;
-	return FOUND_FAIL;
+	if (ns->nturn >= NAMES_TURN_MAX) {
+		ns->refused_lookups++;
+		return FOUND_FAIL;
+	}
+	ns->wanted = ns->turn;
+	return FOUND_WAIT;
+}
+
+void
+names_take_turns(struct names *ns)
+{
+	while (ns->nturn > 0 && may_ask(ns, false))
+		name_unpark(ns, TAILQ_FIRST(&ns->turn->parked), false);
 }
 
 void
@@ -306,7 +321,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	if (may_ask(ns, e->view != NULL))
 		start_watch(ns, e, now);
 	else if (e->view == NULL)
-		return refuse_lookup(ns);
+		return wait_for_turn(ns);
 	if (e->view != NULL && (e->state != NAME_WAITING ||
 	    name_usable(ns, e, now))) {
 		*v = e->view;
@@ -346,7 +361,7 @@ names_find(struct names *ns, enum view_kind kind, const char *name,
 		return not_found(ns, kind, name, len);
 	if (e == NULL) {
 		if (!may_ask(ns, false))
-			return refuse_lookup(ns);
+			return wait_for_turn(ns);
 		e = table_add(ns, kind, name, len, name);
 	}
 	f = find_known(ns, e, now, v);
@@ -660,6 +675,8 @@ names_new(const struct names_ops *ops, void *arg, uint64_t seed)
 	ns->linked = true;
 	ns->stale_ms = UINT64_MAX;
 	TAILQ_INIT(&ns->age);
+	ns->turn = xcalloc(1, sizeof(*ns->turn));
+	TAILQ_INIT(&ns->turn->parked);
 	table_resize(ns, BUCKETS_MIN);
 	return ns;
 }
@@ -684,6 +701,7 @@ names_free(struct names *ns)
 			free(e);
 		}
 	acl_drop(ns->acl);
+	free(ns->turn);
 	free(ns->bucket);
 	free(ns);
 }

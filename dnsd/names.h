@@ -13,6 +13,7 @@
  * On a server catalogd sends the list of all names, and what is not in it does
  * not exist.  On a client catalogd is asked for every unknown name, a limited
  * number at a time, and one that does not exist is remembered for a second.
+ * Queries for further names are parked until it is their turn.
  *
  * The list has the names and ids of prepared queries, and the prefixes of
  * templates ("prefix*").  Names of another datacenter ("web dc2") are in no
@@ -42,6 +43,7 @@
 #define NAMES_REUSE_MS 100	/* a query this much later is a second use */
 #define NAMES_NONE_MAX 4096	/* names remembered not to exist */
 #define NAMES_PARKED_MAX 4096	/* queries waiting at once */
+#define NAMES_TURN_MAX 3072	/* of these, waiting for a lookup to start */
 #define NAMES_KEPT_MAX 65536	/* old views, unless names_limit() is more */
 #define NAMES_KEPT_BYTES (64u << 20) /* of their messages, for the disk */
 #define NAMES_STALE_MS 1500	/* without news for this, an old view serves */
@@ -97,7 +99,7 @@ int names_park(struct names *, const struct origin *, const uint8_t *, size_t,
 
 /*
  * As names_find(), but the view is not evicted while it is watched.  Returns
- * FOUND_FAIL if the table is full of such views.
+ * FOUND_FAIL if the table is full of such views, or if no lookup can start now.
  */
 enum found names_pin(struct names *, enum view_kind, const char *name,
     size_t len, uint64_t now, const struct view **);

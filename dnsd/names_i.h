@@ -64,8 +64,11 @@ struct names {
 	size_t			  raw_bytes;	/* of views that may be kept */
 	bool			  linked;	/* catalogd is there */
 	bool			  changed;	/* since names_each_kept() */
-	struct parked_list	  age;		/* all queries, oldest first */
+	struct parked_list	  age;		/* all parked queries */
 	struct name		 *wanted;	/* of the last FOUND_WAIT */
+	struct name		 *turn;		/* has no text; queries are parked
+						   here until a lookup can start */
+	size_t			  nturn;	/* counts those queries */
 	bool			  decides;	/* the list has all names */
 	bool			  coming;	/* between begin and end */
 	bool			  will_decide;	/* decides, after the end */
@@ -109,6 +112,8 @@ void name_release(struct names *, struct name *);
 void name_stop_watch(struct names *, struct name *, enum name_state);
 void name_unpark(struct names *, struct parked *, bool failed);
 void name_wake_all(struct names *, struct name *, bool failed);
+/* Wakes the queries that wait for their turn, while lookups can start. */
+void names_take_turns(struct names *);
 
 /* names_list.c */
 bool name_listed(const struct names *, const struct name *);

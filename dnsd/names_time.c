@@ -379,6 +379,8 @@ names_pin(struct names *ns, enum view_kind kind, const char *name, size_t len,
 	if ((e == NULL || !e->pinned) && ns->npinned >= ns->max)
 		return FOUND_FAIL;
 	found = names_find(ns, kind, name, len, now, v);
+	if (found == FOUND_WAIT && ns->wanted == ns->turn)
+		return FOUND_FAIL;
 	e = table_get(ns, kind, name, len);
 	if (e != NULL && (e->state == NAME_LIVE || e->state == NAME_WAITING)) {
 		name_dequeue(ns, e);
@@ -463,13 +465,16 @@ sweep_kept(struct names *ns, uint64_t now)
 void
 names_tick(struct names *ns, uint64_t now)
 {
-	struct parked	*p;
+	struct parked	*p, *next;
 
-	while ((p = TAILQ_FIRST(&ns->age)) != NULL && p->deadline <= now)
-		name_unpark(ns, p, true);
+	/* A query that is parked again keeps its deadline, but not its place. */
+	TAILQ_FOREACH_SAFE(p, &ns->age, age_entry, next)
+		if (p->deadline <= now)
+			name_unpark(ns, p, true);
 	sweep_none(ns, now);
 	sweep_waiting(ns, now);
 	sweep_watched(ns, &ns->waiting, NAMES_WAIT_MS, now);
+	names_take_turns(ns);
 	if (now - ns->swept >= NAMES_SWEEP_MS) {
 		ns->swept = now;
 		sweep_watched(ns, &ns->live, NAMES_IDLE_MS, now);

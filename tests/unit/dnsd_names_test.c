@@ -528,7 +528,15 @@ START_TEST(a_storm_of_names_is_bounded)
 		ck_assert_int_eq(find(VIEW_NODE, name), FOUND_WAIT);
 		w.log[0] = '\0';
 	}
+	for (i = 0; i < NAMES_TURN_MAX; i++) {
+		ck_assert_int_eq(find(VIEW_NODE, "more"), FOUND_WAIT);
+		park("more");
+	}
+	expect("");
 	ck_assert_int_eq(find(VIEW_NODE, "more"), FOUND_FAIL);
+	/* A query for a name that is being looked up still has room. */
+	ck_assert_int_eq(find(VIEW_NODE, "n0"), FOUND_WAIT);
+	park("n0");
 	names_report(w.ns, &r);
 	ck_assert_str_eq(r.limits.item[0].name, "dns_lookups");
 	ck_assert_uint_eq(r.limits.item[0].used, r.limits.item[0].max);
@@ -640,6 +648,57 @@ START_TEST(a_late_view_answers_the_query_that_asked)
 }
 END_TEST
 
+static void
+ask_for(const char *prefix, size_t i)
+{
+	struct origin	o = { .udp = true, .conn = 7 };
+	uint8_t		q[512], out[DNS_TCP_MAX];
+	char		name[64];
+	bool		later;
+
+	snprintf(name, sizeof(name), "%s%zu.service.consul", prefix, i);
+	(void)serve_query(w.serve, &o, q, query(q, name, 1), out, &later);
+	ck_assert(later);
+	w.log[0] = '\0';
+}
+
+START_TEST(new_names_wait_for_their_turn)
+{
+	const size_t	 n = 4 * NAMES_UNKNOWN_MAX;
+	char		 name[32], want[64];
+
+	serve_setup(NULL);
+	for (size_t i = 0; i < n; i++)
+		ask_for("s", i);
+	for (size_t i = 0; i < n; i++) {
+		snprintf(name, sizeof(name), "s%zu", i);
+		ck_assert_int_eq(names_view(serve_names(w.serve), VIEW_SERVICE,
+		    name, some_view(VIEW_SERVICE, "10.0.0.1"), w.now), 0);
+		snprintf(want, sizeof(want), "reply 1 ok\nwatch 1 s%zu\n",
+		    i + NAMES_UNKNOWN_MAX);
+		expect(i + NAMES_UNKNOWN_MAX < n ? want : "reply 1 ok\n");
+	}
+	serve_teardown();
+}
+END_TEST
+
+START_TEST(the_wait_for_a_turn_counts_towards_the_deadline)
+{
+	struct names_stats	stats;
+
+	serve_setup(NULL);
+	for (size_t i = 0; i <= NAMES_UNKNOWN_MAX; i++)
+		ask_for("s", i);
+	w.now += NAMES_WAIT_MS - 1;
+	ask_for("s", 1);
+	names_view(serve_names(w.serve), VIEW_SERVICE, "s0", NULL, w.now);
+	names_tick(serve_names(w.serve), w.now + 1);
+	names_stats(serve_names(w.serve), &stats);
+	ck_assert_uint_eq(stats.parked, 1);
+	serve_teardown();
+}
+END_TEST
+
 START_TEST(a_cname_waits_for_the_name_it_leads_to)
 {
 	struct origin	o = { .udp = true, .conn = 7 };
@@ -708,6 +767,8 @@ main(void)
 	tcase_add_test(c, a_storm_of_names_is_bounded);
 	suite_add_tcase(s, c);
 	tcase_add_test(q, a_late_view_answers_the_query_that_asked);
+	tcase_add_test(q, new_names_wait_for_their_turn);
+	tcase_add_test(q, the_wait_for_a_turn_counts_towards_the_deadline);
 	tcase_add_test(q, a_cname_waits_for_the_name_it_leads_to);
 	tcase_add_test(q, no_room_at_the_recursors_is_a_failure_at_once);
 	suite_add_tcase(s, q);
