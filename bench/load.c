@@ -3,7 +3,7 @@
  *
  *	load [-a ADDRESS] [-p PORT] [-c CONNECTIONS] [-n COUNT | -t SECONDS]
  *	    [-m MODULUS] [-s SALT] kv | etcd3 | etcd2 | register | names |
- *	    get PATH | news PATH
+ *	    agent | heartbeat | get PATH | news PATH
  *	load [-a ADDRESS] [-p PORT] [-c READERS] [-n ROUNDS]
  *	    readers-kv | readers-service
  *
@@ -13,7 +13,9 @@
  * leaps, and another port in each.  `names` is for bench/dns: instances ten to a
  * service, on a thousand nodes.  `news` registers one of MODULUS instances of the
  * service big, then reads PATH, and so on; that is for one connection.  With a
- * MODULUS `get` puts each number below it behind PATH in turn.
+ * MODULUS `get` puts each number below it behind PATH in turn.  `agent` registers
+ * MODULUS services with the agent in turn, each time with another port, and
+ * `heartbeat` passes their TTL checks.
  *
  * Readers wait, all of them, for one key or one service to change; then it is
  * written.  Printed for the median round: us from sending the write to its
@@ -152,6 +154,29 @@ write_name(struct http *h, struct conn *c, const struct opts *o, size_t i)
 	    node, node >> 8, node & 255, service, k % 10, service,
 	    8000 + k % 10, service, k % 10, service, k % 10);
 	http_send(h, c, "PUT", "/v1/catalog/register", body);
+}
+
+static void
+write_agent(struct http *h, struct conn *c, const struct opts *o, size_t i)
+{
+	char body[512];
+
+	snprintf(body, sizeof(body),
+	    "{\"Name\":\"app%zu\",\"Tags\":[\"v2\",\"blue\"],"
+	    "\"Meta\":{\"version\":\"2.1.3\"},\"Port\":%zu,"
+	    "\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}}",
+	    i % o->modulus, (size_t)(1024 + now_us() % 50000));
+	http_send(h, c, "PUT", "/v1/agent/service/register", body);
+}
+
+static void
+write_heartbeat(struct http *h, struct conn *c, const struct opts *o, size_t i)
+{
+	char path[64];
+
+	snprintf(path, sizeof(path), "/v1/agent/check/pass/service:app%zu",
+	    i % o->modulus);
+	http_send(h, c, "PUT", path, NULL);
 }
 
 /* ---- what is read ---- */
@@ -353,6 +378,10 @@ main(int argc, char **argv)
 		load_with(&o, write_instance);
 	else if (strcmp(what, "names") == 0)
 		load_with(&o, write_name);
+	else if (strcmp(what, "agent") == 0)
+		load_with(&o, write_agent);
+	else if (strcmp(what, "heartbeat") == 0)
+		load_with(&o, write_heartbeat);
 	else if (strcmp(what, "readers-kv") == 0 && o.count <= ROUNDS_MAX)
 		read_load(&o, &key);
 	else if (strcmp(what, "readers-service") == 0 && o.count <= ROUNDS_MAX)
