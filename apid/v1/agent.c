@@ -219,12 +219,19 @@ services_map(struct request *r, const uint8_t *body, size_t len)
 	reply_json(r, jw);
 }
 
+static void
+ask_for_list(struct request *r, const char *method, answered_fn *fn)
+{
+	const char			*filter = params_get(&r->params, "filter");
+	struct agent_list_request	 q = { (char *)(uintptr_t)filter };
+
+	ask_catalogd(r, method, &agent_list_request_schema, &q, fn);
+}
+
 void
 ep_agent_services(struct request *r)
 {
-	struct empty	none = { 0 };
-
-	ask_catalogd(r, "Agent.Services", &empty_schema, &none, services_map);
+	ask_for_list(r, "Agent.Services", services_map);
 }
 
 static void
@@ -301,9 +308,7 @@ checks_map(struct request *r, const uint8_t *body, size_t len)
 void
 ep_agent_checks(struct request *r)
 {
-	struct empty	none = { 0 };
-
-	ask_catalogd(r, "Agent.Checks", &empty_schema, &none, checks_map);
+	ask_for_list(r, "Agent.Checks", checks_map);
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "common/types/agent.h"
 
 SCHEMA_DEFINE(agent_service, AGENT_SERVICE)
+SCHEMA_DEFINE(agent_list_request, AGENT_LIST_REQUEST)
 SCHEMA_DEFINE(agent_services, AGENT_SERVICES)
 SCHEMA_DEFINE(agent_checks, AGENT_CHECKS)
 SCHEMA_DEFINE(agent_health_request, AGENT_HEALTH_REQUEST)

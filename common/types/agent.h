@@ -31,6 +31,13 @@
 	F(T, PTR, service_connect, connect, "Connect", S_OMIT, NULL)	\
 	F(T, STR, , datacenter, "Datacenter", S_OMIT|S_NOFILTER, NULL)
 SCHEMA_DECLARE(agent_service, AGENT_SERVICE)
+/*
+ * The request of Agent.Services and Agent.Checks.  Rows that do not match are
+ * usually left out, but the caller has to apply the filter too.
+ */
+#define AGENT_LIST_REQUEST(F, T)					\
+	F(T, STR, , filter, "Filter", S_OPT, NULL)
+SCHEMA_DECLARE(agent_list_request, AGENT_LIST_REQUEST)
 #define AGENT_SERVICES(F, T)						\
 	F(T, MAP, agent_service, services, "Services", S_EMPTY, NULL)
 SCHEMA_DECLARE(agent_services, AGENT_SERVICES)

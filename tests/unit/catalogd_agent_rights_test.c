@@ -298,7 +298,7 @@ rows_are(const char *who, const char *method, const char *want)
 	char			 ids[64] = "";
 	size_t			 i;
 
-	ask(who, method, "", 0);
+	ask(who, method, "{}", 0);
 	ck_assert_int_eq(got.status, CALL_OK);
 	if (strcmp(method, "Agent.Services") == 0) {
 		ck_assert_int_eq(schema_decode_all(&agent_services_schema,

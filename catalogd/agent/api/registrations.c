@@ -18,11 +18,14 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/filter/filter.h"
 #include "common/model/sidecar_def.h"
+#include "common/net/ev.h"
 #include "common/types/errors.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \
 			"to have write permission."
+#define FILTER_NS	(10 * NS_PER_MS)
 
 /* ---- reading ---- */
 
@@ -41,20 +44,34 @@ is_proxy(const char *kind)
 	return false;
 }
 
+/* Returns the service in the form of the API.  It borrows every field. */
+static struct agent_service
+borrow_service(const struct node_service *s)
+{
+	static struct service_connect	 native = { .native = true };
+	struct agent_service		 out = {
+		.kind = s->kind, .id = s->id, .service = s->service,
+		.tags = s->tags, .meta = s->meta, .port = s->port,
+		.ports = s->ports, .address = s->address,
+		.socket_path = s->socket_path, .locality = s->locality,
+		.tagged_addresses = s->tagged_addresses,
+		.enable_tag_override = s->enable_tag_override,
+		.connect = s->connect.native ? &native : NULL
+	};
+
+	if (s->weights != NULL)
+		out.weights = *s->weights;
+	if (!str_empty(s->kind) && is_proxy(s->kind))
+		out.proxy = (struct proxy_config *)(uintptr_t)&s->proxy;
+	return out;
+}
+
 void
 agent_service_of(const struct node_service *s, struct agent_service *out)
 {
-	schema_convert(&agent_service_schema, out, &node_service_schema, s);
-	if (s->weights != NULL)
-		out->weights = *s->weights;
-	if (is_proxy(str_or(s->kind, ""))) {
-		out->proxy = xcalloc(1, sizeof(*out->proxy));
-		schema_copy(&proxy_config_schema, out->proxy, &s->proxy);
-	}
-	if (s->connect.native) {
-		out->connect = xcalloc(1, sizeof(*out->connect));
-		out->connect->native = true;
-	}
+	struct agent_service	borrowed = borrow_service(s);
+
+	schema_copy(&agent_service_schema, out, &borrowed);
 }
 
 static char *
@@ -67,62 +84,116 @@ hash_text(const struct agent *a, const struct agent_service *s)
 	return text;
 }
 
-/* These two add a copy, unless it is deleted or the caller may not read it. */
+/*
+ * These two add a copy, unless it is deleted, the caller may not read it, or it
+ * does not match the filter.  The filter may be NULL.
+ */
 static bool
 list_service(const struct api_request *r, const struct local_service *s,
-    struct agent_service_map *out)
+    const struct filter *f, struct agent_service_map *out)
 {
 	struct agent_service_pair	*p;
+	struct agent_service		 row;
 
 	if (s->deleted || !may_read_service(r->acl, s))
 		return false;
+	row = borrow_service(&s->svc);
+	row.datacenter = r->api->agent->conf.datacenter;
+	if (f != NULL && !filter_match(f, &row))
+		return false;
 	p = VEC_ADD(out);
 	p->key = xstrdup(s->svc.id);
-	agent_service_of(&s->svc, &p->val);
-	str_set(&p->val.datacenter, r->api->agent->conf.datacenter);
+	schema_copy(&agent_service_schema, &p->val, &row);
 	return true;
 }
 
 static void
 list_check(const struct api_request *r, const struct local_check *c,
-    struct health_check_map *out)
+    const struct filter *f, struct health_check_map *out)
 {
 	struct health_check_pair	*p;
+	struct health_check		 row = c->chk;
 
 	if (c->deleted || !may_read_check(r->api->agent, r->acl, c))
 		return;
-	p = VEC_ADD(out);
-	p->key = xstrdup(c->chk.check_id);
-	schema_copy(&health_check_schema, &p->val, &c->chk);
-	agent_check_timing(c, &p->val);
+	row.interval = row.timeout = NULL;
+	agent_check_timing(c, &row);
 	if (agent_check_withheld(c))
-		str_set(&p->val.output, NOT_ADMITTED);
+		row.output = (char *)(uintptr_t)NOT_ADMITTED;
+	if (f == NULL || filter_match(f, &row)) {
+		p = VEC_ADD(out);
+		p->key = xstrdup(c->chk.check_id);
+		schema_copy(&health_check_schema, &p->val, &row);
+	}
+	free(row.interval);
+	free(row.timeout);
+}
+
+/* These two respond, unless the filter has taken too long. */
+static bool
+answer_services(struct api_request *r, const struct filter *f)
+{
+	struct agent_services	 out = { 0 };
+	struct local_service	*s;
+	bool			 done;
+
+	RB_FOREACH(s, local_services, &r->api->agent->services)
+		(void)list_service(r, s, f, &out.services);
+	if ((done = f == NULL || !filter_ran_out(f)))
+		api_answer(r, &agent_services_schema, &out);
+	schema_clear(&agent_services_schema, &out);
+	return done;
+}
+
+static bool
+answer_checks(struct api_request *r, const struct filter *f)
+{
+	struct agent_checks	 out = { 0 };
+	struct local_check	*c;
+	bool			 done;
+
+	RB_FOREACH(c, local_checks, &r->api->agent->checks)
+		list_check(r, c, f, &out.checks);
+	if ((done = f == NULL || !filter_ran_out(f)))
+		api_answer(r, &agent_checks_schema, &out);
+	schema_clear(&agent_checks_schema, &out);
+	return done;
+}
+
+/*
+ * Filtering here saves copying and encoding the other rows.  An invalid or slow
+ * filter is left to apid, because this loop may also run Raft.
+ */
+static int
+answer_filtered(struct api_request *r, struct schema *row,
+    bool (*answer)(struct api_request *, const struct filter *))
+{
+	const struct agent_list_request	*q = r->body;
+	struct filter			*f = NULL;
+	char				*why = NULL;
+
+	if (!str_empty(q->filter) &&
+	    (f = filter_new(row, q->filter, &why)) != NULL) {
+		filter_set_deadline(f, ev_hrtime, ev_hrtime() + FILTER_NS);
+		(void)filter_begin(f, 0, 0);
+	}
+	if (!answer(r, f))
+		(void)answer(r, NULL);
+	filter_free(f);
+	free(why);
+	return 0;
 }
 
 int
 on_agent_services(struct api_request *r)
 {
-	struct agent_services	 out = { 0 };
-	struct local_service	*s;
-
-	RB_FOREACH(s, local_services, &r->api->agent->services)
-		(void)list_service(r, s, &out.services);
-	api_answer(r, &agent_services_schema, &out);
-	schema_clear(&agent_services_schema, &out);
-	return 0;
+	return answer_filtered(r, &agent_service_schema, answer_services);
 }
 
 int
 on_agent_checks(struct api_request *r)
 {
-	struct agent_checks	 out = { 0 };
-	struct local_check	*c;
-
-	RB_FOREACH(c, local_checks, &r->api->agent->checks)
-		list_check(r, c, &out.checks);
-	api_answer(r, &agent_checks_schema, &out);
-	schema_clear(&agent_checks_schema, &out);
-	return 0;
+	return answer_filtered(r, &health_check_schema, answer_checks);
 }
 
 static void
@@ -133,14 +204,15 @@ list_checks_of(const struct api_request *r, const char *service_id,
 
 	while ((c = agent_check_of(r->api->agent, service_id, c)) != NULL)
 		if (!agent_check_withheld(c))
-			list_check(r, c, &out->checks);
+			list_check(r, c, NULL, &out->checks);
 }
 
 static void
 list_health(const struct api_request *r, const struct local_service *s,
     struct agent_health *out)
 {
-	if (!agent_service_withheld(s) && list_service(r, s, &out->services))
+	if (!agent_service_withheld(s) &&
+	    list_service(r, s, NULL, &out->services))
 		list_checks_of(r, s->svc.id, out);
 }
 
