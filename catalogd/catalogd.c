@@ -123,6 +123,14 @@ api_pushing(void *arg)
 	return sync_busy(c->sync);
 }
 
+static bool
+api_silent(void *arg)
+{
+	struct catalogd	*c = arg;
+
+	return c->silent;
+}
+
 static void
 api_stored(void *arg, int error)
 {
@@ -532,7 +540,7 @@ start_agent(struct catalogd *c)
 				    catalogd_report, catalogd_replication_token,
 				    c };
 	struct agent_api_ops	 aops = {
-		.push = api_push, .pushing = api_pushing,
+		.push = api_push, .pushing = api_pushing, .silent = api_silent,
 		.commit = api_commit, .end_commit = api_end_commit,
 		.new_token = api_new_token, .judge = catalogd_judge,
 		.stats = api_stats, .alone = leader_alone,

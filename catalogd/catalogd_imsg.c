@@ -10,6 +10,26 @@
 #include "catalogd/handlers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"
+#include "common/base/log.h"
+
+/*
+ * Releases the callers that need not wait for silent servers.  This does not
+ * start degraded mode, because the silence may be short.
+ */
+static void
+set_silent(struct catalogd *c, bool silent)
+{
+	if (c->silent == silent)
+		return;
+	if ((c->silent = silent))
+		log_warnx("no server responds; answering from the cache where "
+		    "possible");
+	else
+		log_info("waiting for the servers' responses again");
+	rights_silent(c->rights, silent);
+	link_calls_silent(c->calls, silent);
+	views_silent(c->views, silent);
+}
 
 static void
 link_up(struct catalogd *c, enum proc peer, struct ipc *l)
@@ -73,6 +93,7 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 	link_calls_lost(c->calls, peer);
 	if (peer == PROC_RPCD) {
 		route_rpcd(c->route, NULL);
+		set_silent(c, false);
 		if (c->server != NULL)
 			server_dials_lost(c->server);
 		else
@@ -132,6 +153,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 			gossip_answer(c->gossip, m);
 		else
 			route_answer(c->route, m);
+		break;
+	case IMSG_SILENCE:
+		set_silent(c, m->body[0] != 0);
 		break;
 	case IMSG_PROXY_STATUS:
 		catalogd_mesh_observed(c, m);

@@ -70,6 +70,7 @@ struct catalogd {
 	struct notes_own	*notes;		/* what others hear of us */
 	struct leader		*leader;	/* do the servers have one? */
 	struct peer_table	 lan;
+	bool			 silent;	/* no server responds to rpcd */
 	bool			 started;
 	bool			 leaving;
 };

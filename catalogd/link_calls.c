@@ -19,8 +19,6 @@
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
-#define SILENCE_MS	2000	/* allowed to the servers in degraded mode */
-#define MARGIN_MS	2000	/* the last answer precedes a timeout by this */
 
 /* A call that came over a link. */
 struct link_call {
@@ -55,6 +53,7 @@ struct link_calls {
 	RB_HEAD(link_call_tree, link_call) tree;
 	uint64_t		 old_ms;	/* see link_calls_max_age() */
 	bool			 frozen;	/* see link_calls_frozen() */
+	bool			 silent;	/* see link_calls_silent() */
 };
 
 static int
@@ -183,41 +182,47 @@ answer_old(void *arg)
 	wb_free(&w);
 }
 
-/* Sends the last answer if there is one.  Otherwise the call continues. */
+/*
+ * Ends a call with the last answer.  A blocking query gets it a little later,
+ * or it would be repeated at once.
+ */
 static void
-on_silence(void *arg)
+give_old(struct link_call *c, enum health_found found, const struct wbuf *w)
 {
-	struct link_call	*c = arg;
-	struct wbuf		 w;
-	enum health_found	 found;
-
-	c->led = false;
-	found = make_old(c, &w);
-	if (found == HEALTH_SAME || found == HEALTH_CORRECTED) {
-		route_cancel(c->call, c->all->env.route);
-		send_old(c, found, &w);
+	if (c->old->min_query_index > 0) {
+		c->timer = ev_timer_new(c->all->env.ev, answer_old, c);
+		ev_timer_set(c->timer, OLD_WAIT_MS);
+	} else {
+		send_old(c, found, w);
 		link_call_free(c);
 	}
-	wb_free(&w);
-}
-
-/* If packets are dropped, a client's call may not fail before apid gives up. */
-static void
-limit_silence(struct link_call *c, uint64_t timeout_ms)
-{
-	struct link_calls	*all = c->all;
-
-	if (c->old == NULL || all->env.server != NULL || timeout_ms <= MARGIN_MS)
-		return;
-	ev_timer_free(c->timer);
-	c->timer = ev_timer_new(all->env.ev, on_silence, c);
-	ev_timer_set(c->timer, all->frozen ? SILENCE_MS : timeout_ms - MARGIN_MS);
 }
 
 /*
- * True: the call gets the last answer.  One that waits for news gets it a
- * little later, or it would be repeated at once.
+ * Returns true if the call gets the last answer because the servers are silent.
+ * Until degraded mode begins, a blocking query keeps waiting for a change.
  */
+static bool
+release(struct link_call *c)
+{
+	struct wbuf		 w;
+	enum health_found	 found;
+
+	if (!c->all->silent || c->old == NULL ||
+	    (c->old->min_query_index > 0 && !c->all->frozen))
+		return false;
+	c->led = false;
+	if ((found = make_old(c, &w)) != HEALTH_NONE) {
+		if (c->call != NULL)
+			route_cancel(c->call, c->all->env.route);
+		c->call = NULL;
+		give_old(c, found, &w);
+	}
+	wb_free(&w);
+	return found != HEALTH_NONE;
+}
+
+/* Returns true if the call gets the last answer in place of this result. */
 static bool
 take_old(struct link_call *c, enum call_status status, const char *error,
     const uint8_t *body, size_t len)
@@ -228,8 +233,6 @@ take_old(struct link_call *c, enum call_status status, const char *error,
 	bool			 usual, have;
 
 	c->call = NULL;
-	ev_timer_free(c->timer);
-	c->timer = NULL;
 	c->led = status == CALL_OK && !all->frozen;
 	usual = c->led && !views_recovering(all->env.views);
 	/* A server has all of them, until it is without a leader. */
@@ -247,13 +250,8 @@ take_old(struct link_call *c, enum call_status status, const char *error,
 	if (found == HEALTH_DENIED && status == CALL_OK)
 		found = HEALTH_NONE;
 	have = c->led ? found == HEALTH_CORRECTED : found != HEALTH_NONE;
-	if (have && c->old->min_query_index > 0) {
-		c->timer = ev_timer_new(c->all->env.ev, answer_old, c);
-		ev_timer_set(c->timer, OLD_WAIT_MS);
-	} else if (have) {
-		send_old(c, found, &w);
-		link_call_free(c);
-	}
+	if (have)
+		give_old(c, found, &w);
 	wb_free(&w);
 	return have;
 }
@@ -473,7 +471,8 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	}
 	choose_server(c, m, head, body, len);
 	note_old(c, m, head, body, len);
-	limit_silence(c, head->timeout_ms);
+	if (release(c))
+		return;
 	wb_init(&w, 0);
 	if (c->old != NULL && all->frozen) {
 		health_at_once(c->old, &w);
@@ -494,18 +493,31 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 void
 link_calls_frozen(struct link_calls *all, bool frozen)
 {
-	struct link_call	*c;
+	struct link_call	*c, *next;
 
 	if (all->frozen == frozen)
 		return;
 	all->frozen = frozen;
 	/* Those who wait would go on waiting for a server's news. */
-	RB_FOREACH(c, link_call_tree, &all->tree) {
+	RB_FOREACH_SAFE(c, link_call_tree, &all->tree, next) {
 		if (!frozen || c->old == NULL || c->call == NULL)
 			continue;
 		route_cancel(c->call, all->env.route);
+		c->call = NULL;
 		start(c, c->method, &c->head, c->body, c->len);
 	}
+}
+
+void
+link_calls_silent(struct link_calls *all, bool silent)
+{
+	struct link_call	*c, *next;
+
+	if (!(all->silent = silent))
+		return;
+	RB_FOREACH_SAFE(c, link_call_tree, &all->tree, next)
+		if (c->call != NULL)
+			(void)release(c);
 }
 
 void

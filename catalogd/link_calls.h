@@ -31,6 +31,8 @@ void link_calls_max_age(struct link_calls *, uint64_t ms);
  * count as last responses too, and no call waits for a change on them.
  */
 void link_calls_frozen(struct link_calls *, bool);
+/* While no server responds, a call that has a last response does not wait. */
+void link_calls_silent(struct link_calls *, bool);
 
 /* These handle a CALL, a CANCEL, and the end of the link. */
 void link_calls_start(struct link_calls *, enum proc peer, struct ipc *,

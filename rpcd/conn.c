@@ -175,6 +175,8 @@ on_data(struct yamux_stream *s, const uint8_t *p, size_t n, void *arg)
 	size_t		 used = 0;
 
 	conn->heard_ms = ev_now(conn->from->ev);
+	if (conn->owner->heard != NULL)
+		conn->owner->heard(conn->owner->heard_arg);
 	if (ps->call != NULL) {
 		res = rpc_reader_feed(&ps->reader, p, n, &used);
 		/* The server gets credit while the message is still coming. */

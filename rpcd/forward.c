@@ -58,7 +58,7 @@ struct link_call {
 	uint64_t	 first_ms;	/* the hold time starts here */
 	uint64_t	 sent_ms;	/* of the last try */
 	struct pool_call *call;		/* NULL: waits for retry */
-	struct ev_timer	*retry;		/* or UNSENT_MS, during a try */
+	struct ev_timer	*retry;		/* or on_overdue(), in a try */
 	struct ev_timer	*deadline;	/* NULL: none */
 	char		*payer;		/* an address, or NULL */
 	struct admission_call admission;
@@ -70,6 +70,7 @@ struct forward {
 	struct pool		*pool;
 	struct servers		*servers;
 	struct probes		*probes;	/* or NULL */
+	struct silence		*silence;	/* or NULL */
 	struct serve		*serve;		/* or NULL */
 	struct link_calls	 calls;
 	struct rng		 rng;
@@ -153,6 +154,12 @@ void
 forward_set_probes(struct forward *f, struct probes *probes)
 {
 	f->probes = probes;
+}
+
+void
+forward_set_silence(struct forward *f, struct silence *silence)
+{
+	f->silence = silence;
 }
 
 void
@@ -341,6 +348,18 @@ try_call(struct link_call *c)
 	if (c->write && (c->via & CALL_VIA_SERVER) != 0 &&
 	    !pool_call_sent(c->call))
 		ev_timer_set(c->retry, UNSENT_MS);
+	else if (c->f->silence != NULL && !query_is_blocking(c->body, c->len))
+		ev_timer_set(c->retry, SILENCE_OVERDUE_MS);
+}
+
+static void
+on_overdue(struct link_call *c)
+{
+	if (c->f->silence != NULL)
+		silence_suspect(c->f->silence);
+	else if (!pool_call_sent(c->call))
+		answer(c, CALL_ERROR, ERR_DIAL_PREFIX "failed to get conn: "
+		    "the leader does not respond", NULL, 0);
 }
 
 static void
@@ -350,9 +369,8 @@ on_retry(void *arg)
 
 	if (c->call == NULL)
 		try_call(c);
-	else if (!pool_call_sent(c->call))
-		answer(c, CALL_ERROR, ERR_DIAL_PREFIX "failed to get conn: "
-		    "the leader does not respond", NULL, 0);
+	else
+		on_overdue(c);
 }
 
 static bool

@@ -10,6 +10,7 @@
 #include "rpcd/pool.h"
 #include "rpcd/probes.h"
 #include "rpcd/servers.h"
+#include "rpcd/silence.h"
 
 struct forward;
 struct serve;
@@ -22,6 +23,8 @@ struct forward *forward_new(struct ev *, struct pool *, struct servers *,
 void forward_free(struct forward *);
 /* The servers that are chosen for calls are reported to these probes. */
 void forward_set_probes(struct forward *, struct probes *);
+/* Overdue calls are reported to this observer, which only a client has. */
+void forward_set_silence(struct forward *, struct silence *);
 /*
  * A call with a payer counts as a blocking query of that address in these
  * budgets, which must outlive the calls.

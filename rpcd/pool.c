@@ -118,7 +118,7 @@ pool_is_busy(const struct pool *p, const struct server_id *id)
 	const struct conn	*conn;
 
 	TAILQ_FOREACH(conn, &p->conns, entry)
-		if (strcmp(conn->id.name, id->name) == 0 &&
+		if ((id == NULL || strcmp(conn->id.name, id->name) == 0) &&
 		    !(TAILQ_EMPTY(&conn->calls) && TAILQ_EMPTY(&conn->waiting)))
 			return true;
 	return false;
@@ -200,6 +200,13 @@ pool_set_failed(struct pool *p, dial_failed_fn *fn, void *arg)
 {
 	p->dialler.failed = fn;
 	p->dialler.failed_arg = arg;
+}
+
+void
+pool_set_heard(struct pool *p, void (*fn)(void *), void *arg)
+{
+	p->owner.heard = fn;
+	p->owner.heard_arg = arg;
 }
 
 const struct dialler *

@@ -38,6 +38,8 @@ void pool_set_refused(struct pool *, void (*)(const char *server,
     enum tls_refusal, void *), void *);
 /* Sets the callback for connections that fail, or removes it. */
 void pool_set_failed(struct pool *, dial_failed_fn *, void *arg);
+/* Sets the callback for the bytes of any response.  It must not make a call. */
+void pool_set_heard(struct pool *, void (*)(void *arg), void *arg);
 /* A call whose response has a longer body ends with POOL_ERROR. */
 void pool_set_response_max(struct pool *, size_t bytes);
 /* Adds the size of the largest recent response to the report. */
@@ -65,7 +67,7 @@ uint64_t pool_call_heard_ms(const struct pool_call *);
 void pool_drop(struct pool *, const char *server, const char *why);
 /* Returns true if the server has responded on a connection that is open. */
 bool pool_is_connected(const struct pool *, const struct server_id *);
-/* Returns true if calls are waiting for the server. */
+/* Returns true if calls are waiting for the server.  NULL means any server. */
 bool pool_is_busy(const struct pool *, const struct server_id *);
 size_t pool_nconns(const struct pool *);
 

@@ -124,16 +124,28 @@ check_silence(struct probe *p)
 
 	if (since_ms < p->sent_ms)
 		since_ms = p->sent_ms;
-	if (now_ms - since_ms >= SILENCE_MS)
-		report(p, PROBE_SILENT);
-	else
+	if (now_ms - since_ms < SILENCE_MS) {
 		ev_timer_set(p->timer, since_ms + SILENCE_MS - now_ms);
+		return;
+	}
+	report(p, PROBE_SILENT);
+	p->all->ops->overdue(p->all->arg);
+}
+
+static void
+send_probe(struct probe *p, const struct server_id *id)
+{
+	static const uint8_t	 empty_map = 0x80;
+
+	p->sent_ms = ev_now(p->all->ev);
+	p->call = pool_call(p->all->pool, id, "Status.Leader", 0, &empty_map, 1,
+	    on_result, p);
+	ev_timer_set(p->timer, SILENCE_MS);
 }
 
 static void
 on_timer(void *arg)
 {
-	static const uint8_t	 empty_map = 0x80;
 	struct probe		*p = arg;
 	struct probes		*all = p->all;
 	const struct server_id	*id;
@@ -144,12 +156,17 @@ on_timer(void *arg)
 	else if (id == NULL || !servers_have_choice(all->servers, p->dc) ||
 	    (!p->wanted && !all->ops->busy(id, all->arg)))
 		probe_free(p);
-	else {
-		p->sent_ms = ev_now(all->ev);
-		p->call = pool_call(all->pool, id, "Status.Leader", 0,
-		    &empty_map, 1, on_result, p);
-		ev_timer_set(p->timer, SILENCE_MS);
-	}
+	else
+		send_probe(p, id);
+}
+
+void
+probes_hurry(struct probes *all, const struct server_id *id)
+{
+	struct probe	*p = probe_get(all, id);
+
+	if (p->call == NULL)
+		send_probe(p, id);
 }
 
 void

@@ -17,6 +17,8 @@ struct probes_ops {
 	bool	(*busy)(const struct server_id *, void *arg);
 	/* Reports that servers_have_better() may have another result now. */
 	void	(*changed)(void *arg);
+	/* Reports a probe that has waited too long. */
+	void	(*overdue)(void *arg);
 };
 
 /* The pool, the servers and the ops must outlive it. */
@@ -28,5 +30,7 @@ void probes_free(struct probes *);	/* NULL is fine */
  * and at least once if it was chosen for a read.  The probes may be NULL.
  */
 void probes_use(struct probes *, const struct server_id *, bool read);
+/* Probes a server now, even the only one, unless a probe is under way. */
+void probes_hurry(struct probes *, const struct server_id *);
 
 #endif

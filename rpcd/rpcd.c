@@ -233,8 +233,17 @@ server_is_busy(const struct server_id *id, void *arg)
 	return pool_is_busy(r->pool, id) || hand_has_streams(r->hand, id->name);
 }
 
+static void
+on_probe_overdue(void *arg)
+{
+	struct rpcd	*r = arg;
+
+	silence_suspect(r->silence);
+}
+
 static const struct probes_ops probes_ops = {
-	.busy = server_is_busy, .changed = rpcd_fail_over
+	.busy = server_is_busy, .changed = rpcd_fail_over,
+	.overdue = on_probe_overdue
 };
 
 static void
@@ -259,8 +268,12 @@ on_start(struct child *c, void *arg)
 	r->probes = probes_new(ev, r->pool, r->servers, &probes_ops, r);
 	forward_set_probes(r->forward, r->probes);
 	r->reach = reach_new(ev, r->pool, r->servers);
-	if (!r->agent.server)
+	if (!r->agent.server) {
 		r->rebalance = rebalance_new(ev, r->pool, r->servers);
+		r->silence = silence_new(ev, r->pool, r->servers, r->probes,
+		    rpcd_send_silence, r);
+		forward_set_silence(r->forward, r->silence);
+	}
 	r->calls = calls_new(ev);
 	r->serve = serve_new(ev, r->calls, &r->tls);
 	serve_set_known(r->serve, r->known);
@@ -308,6 +321,7 @@ on_stop(struct child *c, void *arg)
 	rebalance_free(r->rebalance);
 	reach_free(r->reach);
 	forward_free(r->forward);
+	silence_free(r->silence);
 	probes_free(r->probes);
 	pool_free(r->pool);
 	servers_free(r->servers);

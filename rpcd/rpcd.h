@@ -16,6 +16,7 @@
 #include "rpcd/roots.h"
 #include "rpcd/serve.h"
 #include "rpcd/servers.h"
+#include "rpcd/silence.h"
 #include "rpcd/tls.h"
 
 #define RPCD_LISTEN_MAX	4
@@ -37,6 +38,7 @@ struct rpcd {
 	struct probes		*probes;
 	struct reach		*reach;
 	struct rebalance	*rebalance;	/* on clients alone */
+	struct silence		*silence;	/* NULL on a server */
 	struct calls		*calls;		/* to catalogd */
 	struct roots		*roots;		/* NULL: Connect's CA counts for
 						   nothing here */
@@ -50,6 +52,8 @@ void rpcd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
 void rpcd_link(struct child *, enum proc, struct ipc *, void *arg);
 /* Moves calls and streams away from the servers that have a better one. */
 void rpcd_fail_over(void *rpcd);
+/* Reports to catalogd whether the servers are silent. */
+silence_fn rpcd_send_silence;
 /* Answers a call of catalogd: a forward_answer_fn. */
 void rpcd_answer(uint32_t id, enum call_status, const char *error,
     const uint8_t *body, size_t len, void *arg);

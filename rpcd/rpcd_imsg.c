@@ -53,12 +53,15 @@ static void
 on_member(struct rpcd *r, const struct imsg *m)
 {
 	struct member	 member;
+	size_t		 nservers = servers_count(r->servers);
 	bool		 clear;
 
 	if (!imsg_read(m, &member_schema, &member))
 		return;
 	clear = has_server(r, member.name, false);
 	servers_member(r->servers, &member);
+	if (servers_count(r->servers) > nservers)
+		silence_new_server(r->silence);
 	known_member(r->known, &member);
 	if (clear && has_server(r, member.name, true) &&
 	    r->agent.server && r->tls.set != NULL)
@@ -99,6 +102,17 @@ rpcd_answer(uint32_t id, enum call_status status, const char *error,
 
 	call_answer_status(child_link(r->child, PROC_CATALOGD), id, status,
 	    error, body, len);
+}
+
+void
+rpcd_send_silence(bool silent, void *arg)
+{
+	struct rpcd	*r = arg;
+	struct ipc	*ipc = child_link(r->child, PROC_CATALOGD);
+	uint8_t		 body = silent;
+
+	if (ipc != NULL)
+		ipc_send(ipc, IMSG_SILENCE, 0, &body, 1, -1);
 }
 
 void
@@ -161,4 +175,6 @@ rpcd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 	serve_catalog_up(r->serve, ipc != NULL);
 	if (ipc != NULL)
 		roots_up(r->roots);
+	if (silence_observed(r->silence))
+		rpcd_send_silence(true, r);
 }

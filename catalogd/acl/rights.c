@@ -340,6 +340,16 @@ find_here(struct found *f, const char *secret)
 	return true;
 }
 
+/* Does what servers said last go on while none answers?  A denial always does. */
+static bool
+is_extended(const struct found *f)
+{
+	const char	*policy = str_or(f->rights->conf.down_policy, "");
+
+	return f->why != NULL || (f->acl != NULL &&
+	    strcmp(policy, "allow") != 0 && strcmp(policy, "deny") != 0);
+}
+
 /*
  * By what servers said.  With async-cache what was true goes on until there is
  * news, without a wait.
@@ -360,9 +370,14 @@ find_by_asking(struct found *f, const char *secret, const struct acl **acl,
 		set_not_found(f);
 	if (known && ev_now(r->ev) < f->until_ms)
 		return tell(f, acl, why);
-	if (f->ask == NULL)
+	/* Callers that do not wait could start any number of lookups. */
+	if (f->ask == NULL && (!r->silent || r->nasks < ASKS_MAX))
 		f->ask = ask_start(f, secret);
 	f->background = false;
+	if (r->silent) {
+		f->down = !is_extended(f);
+		return tell(f, acl, why);
+	}
 	if (known && strcmp(str_or(r->conf.down_policy, ""), "async-cache") ==
 	    0)
 		return tell(f, acl, why);
@@ -465,16 +480,6 @@ result_lasts_ms(const struct found *f)
 	return err_is_acl_not_found(f->why) && ms < most ? ms : most;
 }
 
-/* Does what servers said last go on while none answers?  A denial always does. */
-static bool
-is_extended(const struct found *f)
-{
-	const char	*policy = str_or(f->rights->conf.down_policy, "");
-
-	return f->why != NULL || (f->acl != NULL &&
-	    strcmp(policy, "allow") != 0 && strcmp(policy, "deny") != 0);
-}
-
 /* No server could say: the down policy decides. */
 static void
 go_on_without(struct found *f)
@@ -526,12 +531,40 @@ rights_last(struct rights *r, const char *secret)
 	return !f->down && ev_now(r->ev) < f->fresh_ms ? f->acl : r->down;
 }
 
+/* The caller sets f->notifying, which keeps the entry from being evicted. */
+static void
+wake_waiters(struct found *f)
+{
+	struct rights_wait	*w;
+
+	while ((w = LIST_FIRST(&f->waits)) != NULL) {
+		void	(*fn)(void *) = w->fn;
+		void	*arg = w->arg;
+
+		rights_wait_cancel(w);
+		fn(arg);
+	}
+}
+
+void
+rights_silent(struct rights *r, bool silent)
+{
+	struct found	*f;
+
+	if (!(r->silent = silent))
+		return;
+	RB_FOREACH(f, found_tree, &r->found) {
+		f->notifying = true;
+		wake_waiters(f);
+		f->notifying = false;
+	}
+}
+
 void
 rights_asked(struct found *f, const struct acl *acl, const char *why,
     int64_t expires_ns)
 {
-	struct rights		*r = f->rights;
-	struct rights_wait	*w;
+	struct rights	*r = f->rights;
 
 	f->ask = NULL;
 	f->notifying = true;
@@ -541,13 +574,7 @@ rights_asked(struct found *f, const struct acl *acl, const char *why,
 		set_resolved(f, acl, why, expires_ns);
 	if (r->ops.resolved != NULL)
 		r->ops.resolved(r->ops.resolved_arg);
-	while ((w = LIST_FIRST(&f->waits)) != NULL) {
-		void	(*fn)(void *) = w->fn;
-		void	*arg = w->arg;
-
-		rights_wait_cancel(w);
-		fn(arg);
-	}
+	wake_waiters(f);
 	f->notifying = false;
 }
 

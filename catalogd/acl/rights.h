@@ -53,6 +53,11 @@ void rights_free(struct rights *);
 void rights_configure(struct rights *, const struct conf_agent *,
     const struct conf_acl *);
 bool rights_enabled(const struct rights *);
+/*
+ * While no server responds, nobody waits for a lookup, and acl.down_policy
+ * decides at once.  The lookups continue, and their results count as usual.
+ */
+void rights_silent(struct rights *, bool);
 
 /*
  * RIGHTS_KNOWN: *acl is what the secret's owner may do, held for the caller.

@@ -74,6 +74,7 @@ struct rights {
 	struct conf_acl		 conf;
 	char			*node, *dc, *primary;
 	bool			 server;
+	bool			 silent;	/* see rights_silent() */
 	struct found_tree	 found;
 	struct found_queue	 valid;		/* are tokens, or once were */
 	struct found_queue	 unknown;	/* all other secrets */

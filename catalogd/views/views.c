@@ -167,6 +167,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	if (!str_empty(dc))
 		v->dc = xstrdup(dc);
 	vs->resized = true;
+	alone_release(vs);
 	if ((old = RB_FIND(view_tree, &vs->tree, v)) != NULL) {
 		vs->watched[worker] += (old->watchers & v->watchers) == 0;
 		view_again(old, v->watchers);

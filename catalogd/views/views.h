@@ -100,6 +100,11 @@ void views_frozen(struct views *, bool);
  * queries to fail, which can take a minute while packets are dropped.
  */
 void views_unreachable(struct views *);
+/*
+ * While no server responds, a worker that waits for a name gets the error or
+ * what agents know.  The views that it has are not affected.
+ */
+void views_silent(struct views *, bool);
 /* What a worker had before it was told of an error, or when it was asked. */
 void views_last(struct views *, unsigned worker, const struct msg_view *);
 /* ops.member() says something else now. */

@@ -152,6 +152,41 @@ views_unreachable(struct views *vs)
 			alone_failed(vs, v, ERR_NO_SERVERS);
 }
 
+/* This waits for the next turn, in which a list may have its local copy. */
+void
+alone_release(struct views *vs)
+{
+	if (!vs->silent || vs->release_ms != 0)
+		return;
+	vs->release_ms = vs->ops.now(vs->ops.arg) + 1;
+	vs->ops.changed(vs->ops.arg);
+}
+
+void
+views_silent(struct views *vs, bool silent)
+{
+	vs->silent = silent;
+	vs->release_ms = 0;
+	alone_release(vs);
+}
+
+/* Returns when to call it again. */
+static uint64_t
+release_workers(struct views *vs, uint64_t now)
+{
+	struct view	*v;
+
+	if (vs->release_ms == 0)
+		return NO_TIME;
+	if (now < vs->release_ms)
+		return vs->release_ms;
+	vs->release_ms = 0;
+	RB_FOREACH(v, view_tree, &vs->tree)
+		if ((v->sent | v->failed) != v->watchers)
+			alone_failed(vs, v, ERR_NO_SERVERS);
+	return NO_TIME;
+}
+
 void
 alone_denied(struct views *vs, struct view *v, const char *error)
 {
@@ -405,8 +440,8 @@ views_members(struct views *vs)
 	vs->ops.changed(vs->ops.arg);
 }
 
-uint64_t
-alone_run(struct views *vs, uint64_t now)
+static uint64_t
+correct_due(struct views *vs, uint64_t now)
 {
 	struct view	*v;
 	bool		 over, news = vs->news;
@@ -429,4 +464,13 @@ alone_run(struct views *vs, uint64_t now)
 		set_due(vs, v);
 	}
 	return vs->due;
+}
+
+uint64_t
+alone_run(struct views *vs, uint64_t now)
+{
+	uint64_t	release_at = release_workers(vs, now);
+	uint64_t	at = correct_due(vs, now);
+
+	return release_at < at ? release_at : at;
 }

@@ -84,6 +84,8 @@ struct views {
 	bool			 corrects;	/* views_correct() */
 	bool			 guarded, acls;	/* views_guard() */
 	bool			 frozen;	/* views_frozen() */
+	bool			 silent;	/* views_silent() */
+	uint64_t		 release_ms;	/* alone_release(), or 0 */
 	bool			 news;		/* of agents, not looked at */
 	uint64_t		 due;		/* when the next view needs no
 						   correction any more */
@@ -123,6 +125,8 @@ uint64_t view_gap_ms(size_t n);
 bool alone_is_idle(const struct views *, const struct view *);
 /* There is no answer: tells what agents know, or the error. */
 void alone_failed(struct views *, struct view *, const char *error);
+/* If the servers are silent, makes alone_run() release the waiting workers. */
+void alone_release(struct views *);
 /* A server has denied the query: there is nothing left to correct. */
 void alone_denied(struct views *, struct view *, const char *error);
 /* A server has answered with m, which is corrected if that is needed. */

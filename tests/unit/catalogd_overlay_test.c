@@ -273,6 +273,36 @@ START_TEST(servers_without_a_leader_have_not_the_last_word)
 }
 END_TEST
 
+START_TEST(silence_ends_only_the_wait_for_new_names)
+{
+	struct bench				 b;
+	struct indexed_check_service_nodes	 a;
+
+	bench_setup(&b);
+	b.n1 = MEMBER_FAILED;
+	follow_web(&b, &a);
+	views_watch(b.vs, 0, VIEW_SERVICE, "new", NULL);
+	views_silent(b.vs, true);
+	b.now++;
+	bench_run(&b);
+	ck_assert_int_eq(b.sent, 2);
+	ck_assert_str_eq(b.last.name, "new");
+	ck_assert(!str_empty(b.last.error));
+	views_watch(b.vs, 0, VIEW_SERVICE, "later", NULL);
+	b.now++;
+	bench_run(&b);
+	ck_assert_int_eq(b.sent, 3);
+	ck_assert_uint_eq(views_stale(b.vs), 0);
+	views_silent(b.vs, false);
+	views_watch(b.vs, 0, VIEW_SERVICE, "after", NULL);
+	b.now++;
+	bench_run(&b);
+	ck_assert_int_eq(b.sent, 3);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
 START_TEST(silent_servers_are_not_waited_for)
 {
 	struct bench				 b;
@@ -719,6 +749,7 @@ UNIT_MAIN("catalogd_overlay",
     without_servers_nobody_waits_for_their_answers,
     server_that_is_back_does_not_bring_back_the_dead,
     servers_without_a_leader_have_not_the_last_word,
+    silence_ends_only_the_wait_for_new_names,
     silent_servers_are_not_waited_for,
     leader_that_comes_between_two_queries_is_noticed,
     other_datacenters_are_not_corrected,

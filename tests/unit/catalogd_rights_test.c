@@ -812,7 +812,81 @@ START_TEST(guesses_do_not_evict_a_revocation)
 }
 END_TEST
 
+/* ---- silent servers ---- */
+
+/* Returns whether the token may read the key, without running the loop. */
+static bool
+reads_at_once(struct bench *b, const char *secret, const char *key)
+{
+	const struct acl	*acl;
+	const char		*why;
+	bool			 yes;
+
+	ck_assert_int_eq(rights_find(b->rights, secret, &acl, &why),
+	    RIGHTS_KNOWN);
+	yes = acl_allows(acl, ACL_KEY, MAY_READ, key);
+	acl_drop(acl);
+	return yes;
+}
+
+static void
+check_silence(const char *policy, bool own_key, bool other_key)
+{
+	struct bench		 b;
+	const struct acl	*acl;
+	const char		*why;
+
+	setup(&b, false, policy);
+	ck_assert(reads(&b, "the-secret", "a"));
+	rights_configure(b.rights, &b.agent, &b.conf);
+	ck_assert_int_eq(rights_find(b.rights, "the-secret", &acl, &why),
+	    RIGHTS_ASKING);
+	rights_wait(b.rights, "the-secret", on_woken, &b);
+	b.woken = 0;
+	rights_silent(b.rights, true);
+	ck_assert_uint_eq(b.woken, 1);
+	ck_assert(reads_at_once(&b, "the-secret", "a") == own_key);
+	ck_assert(reads_at_once(&b, "the-secret", "b") == other_key);
+	/* The lookup that was under way reports that the token is deleted. */
+	b.known = false;
+	ck_assert_uint_eq(b.asked, 3);
+	on_soon(&b);
+	ck_assert_int_eq(rights_find(b.rights, "the-secret", &acl, &why),
+	    RIGHTS_REFUSED);
+	ck_assert(reads_at_once(&b, "never-seen", "a") == other_key);
+	rights_silent(b.rights, false);
+	ck_assert_int_eq(rights_find(b.rights, "never-seen", &acl, &why),
+	    RIGHTS_ASKING);
+	teardown(&b);
+}
+
+START_TEST(silence_applies_the_down_policy_and_the_lookup_continues)
+{
+	check_silence("extend-cache", true, false);
+	check_silence("deny", false, false);
+	check_silence("allow", true, true);
+}
+END_TEST
+
+START_TEST(callers_that_do_not_wait_start_a_bounded_number_of_lookups)
+{
+	struct bench	b;
+	char		secret[32];
+
+	setup(&b, false, "extend-cache");
+	rights_silent(b.rights, true);
+	for (unsigned i = 0; i < 2000; i++) {
+		snprintf(secret, sizeof(secret), "guess%u", i);
+		ck_assert(!reads_at_once(&b, secret, "a"));
+	}
+	ck_assert_uint_eq(b.asked, 1024);
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_rights",
+    silence_applies_the_down_policy_and_the_lookup_continues,
+    callers_that_do_not_wait_start_a_bounded_number_of_lookups,
     identities_stay_out_of_the_shared_policy,
     tokens_share_their_rules, only_equal_rules_are_shared,
     a_restored_policy_can_have_the_same_index,

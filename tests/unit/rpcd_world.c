@@ -28,6 +28,8 @@ catalogd_call(struct world *w, struct ipc *ipc, const struct imsg *m)
 	w->asked = m->id;
 	if (strcmp(c.method, ECHO) == 0 || strcmp(c.method, ECHO_WRITE) == 0)
 		call_answer(ipc, m->id, body, len);
+	else if (w->leaderless && strcmp(c.method, "Status.Leader") == 0)
+		call_answer(ipc, m->id, (const uint8_t *)"\xa0", 1);
 	else if (strcmp(c.method, SILENT) == 0 ||
 	    strcmp(c.method, SILENT_WRITE) == 0)
 		;

@@ -50,6 +50,7 @@ struct world {
 	size_t		 ncancelled, nasked;
 	bool		 consul;	/* servers are Consul's */
 	bool		 suspect;	/* gossip suspects them */
+	bool		 leaderless;	/* Status.Leader gets a response */
 	unsigned	 flags;		/* of the last call that arrived */
 	uint32_t	 asked;		/* its id */
 };

@@ -18,6 +18,8 @@ struct agent_api_ops {
 	/* Tells the servers what changed; is that still under way? */
 	void	(*push)(void *arg);
 	bool	(*pushing)(void *arg);
+	/* Returns true while no server responds.  It may be NULL. */
+	bool	(*silent)(void *arg);
 	/*
 	 * Starts to write what the agent has staged.  Returns EINPROGRESS if
 	 * agent_api_stored() will follow, 0 if nothing needs to be written, or

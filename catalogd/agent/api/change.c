@@ -20,7 +20,7 @@
 #define CHANGES_MAX		8192
 #define CHANGE_BYTES_MAX	(64u << 20)
 
-#define SYNCED_MS		3000	/* the longest wait for the servers */
+#define SYNCED_MS		3000	/* for servers that do respond */
 
 struct changes {
 	struct agent_change	*writing;	/* or NULL */
@@ -61,6 +61,8 @@ settled(const struct agent_api *api, const char *owner)
 {
 	const struct agent	*a = api->agent;
 
+	if (api->ops.silent != NULL && api->ops.silent(api->ops.arg))
+		return true;
 	if (agent_defaults_pending(api, owner))
 		return false;
 	return !api->ops.pushing(api->ops.arg) || (owner != NULL &&
