@@ -166,6 +166,7 @@ $(BUILD)/apid/page.o: CFLAGS_apid = -Wa,-I$(BUILD)
 
 # Their hash is in SETUP, so that processes of different tables do not talk to each other.
 TABLES	 = $(addprefix common/privsep/,imsg.def method.def proc.h) \
+	   common/takeover/vote.h \
 	   $(sort $(wildcard common/schema/*.h common/types/*.h))
 $(BUILD)/common/privsep/imsg.o: $(TABLES)
 $(BUILD)/common/privsep/imsg.o: CFLAGS_common = -DTABLES_HASH=0x$(shell cat $(TABLES) | sha256sum | cut -c 1-16)u
@@ -314,6 +315,11 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=40 tests/fault/convergence
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=30 tests/fault/convergence-datacenters
 	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 VOTERS=3 tests/fault/year
+	$(MAKE) $(BUILD)/tests/unit/common_takeover_test
+	DEEPER=1 $(BUILD)/tests/unit/common_takeover_test
+	BUILD=$(BUILD) VOTERS=5 tests/interop/rolling
+	for i in 1 2 3 4 5; do BUILD=$(BUILD) SEED=$$(date +%s) VOTERS=5 \
+	    tests/interop/rolling-faults || exit 1; done
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4

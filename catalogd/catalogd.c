@@ -23,6 +23,7 @@
 #include "catalogd/catalogd_standby.h"
 #include "catalogd/catalogd_sync.h"
 #include "catalogd/containers.h"
+#include "catalogd/examine.h"
 #include "catalogd/external/externals.h"
 #include "catalogd/handlers.h"
 #include "catalogd/known_servers.h"
@@ -35,6 +36,7 @@
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sign.h"
+#include "catalogd/takeover.h"
 #include "catalogd/upgrade.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
@@ -672,7 +674,9 @@ on_start(struct child *child, void *arg)
 	c->started = true;
 	catalogd_mesh_start(c);
 	leader_start(c);
-	if (c->conf.standby)
+	if (c->conf.standby && c->conf.takeover)
+		c->takeover = takeover_new(c);
+	else if (c->conf.standby)
 		standby_start(c);
 	phases_start(c);
 	roots_start(c);
@@ -759,6 +763,7 @@ on_report(struct loop_report *report, void *arg)
 		server_report(c->server, report);
 	if (c->lists != NULL)
 		lists_report(c->lists, report);
+	takeover_report(c->takeover);
 	catalogd_check_conditions(c);
 }
 
@@ -782,6 +787,8 @@ on_stop(struct child *child, void *arg)
 	containers_free(c->containers);
 	externals_free(c->externals);
 	standby_stop(c);
+	takeover_free(c->takeover);
+	c->takeover = NULL;
 	leader_stop(c);
 	phases_stop(c);
 	roots_stop(c);
@@ -847,6 +854,8 @@ main(int argc, char **argv)
 	libcrypto_init();
 	if (argc > 1 && strcmp(argv[1], "-save") == 0)
 		return save_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], TAKEOVER_EXAMINE_ARG) == 0)
+		return examine_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], ERRAND_ARG) == 0)
 		return sign_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], ERRAND_BACKUP_ARG) == 0)

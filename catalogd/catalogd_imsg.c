@@ -10,6 +10,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"
+#include "catalogd/takeover.h"
 #include "common/base/log.h"
 
 /*
@@ -143,7 +144,13 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 
 	switch ((int)m->type) {
 	case IMSG_CALL:
-		link_calls_start(c->calls, peer, l, m);
+		if (peer == PROC_RPCD && c->takeover != NULL)
+			takeover_on_call(c->takeover, l, m);
+		else
+			link_calls_start(c->calls, peer, l, m);
+		break;
+	case IMSG_VOTE:
+		takeover_on_vote(c->takeover, m);
 		break;
 	case IMSG_CANCEL:
 		link_calls_cancel(c->calls, peer, m->id);

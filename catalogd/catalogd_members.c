@@ -15,6 +15,7 @@
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/stream/listener.h"
+#include "catalogd/takeover.h"
 #include "common/base/log.h"
 #include "common/types/names.h"
 
@@ -179,6 +180,7 @@ catalogd_on_member(struct catalogd *c, const struct imsg *im)
 	datacenters_member(gossip_datacenters(c->gossip), &m);
 	if (!m.wan && !str_empty(m.name)) {
 		peer_update(c, &m);
+		takeover_on_member(c->takeover, &m);
 		if (!c->lan.listing)
 			members_counted(c);
 	}

@@ -53,6 +53,7 @@ struct catalogd {
 	struct gossip		*gossip;
 	struct coord_send	*coord;
 	struct standby		*standby;	/* NULL: this node is none */
+	struct takeover		*takeover;	/* of a standby with a vote */
 	struct phases		*phases;		/* NULL until started */
 	struct roots		*roots;		/* NULL until started */
 	struct views		*views;

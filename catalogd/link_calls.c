@@ -444,7 +444,8 @@ choose_server(const struct link_call *c, const struct method *m,
 {
 	struct conditions_request	q;
 
-	if (c->all->env.server == NULL || head->target == CALL_SERVER)
+	if (c->all->env.server == NULL || head->target == CALL_SERVER ||
+	    head->target == CALL_ADDRESS)
 		head->target = CALL_ANY_SERVER;
 	if (c->peer != PROC_APID || m->id != METHOD_server_conditions ||
 	    schema_decode_all(&conditions_request_schema, body, len, &q,

@@ -41,6 +41,7 @@
 #include "discod/socket_acl.h"
 #include "discod/standby.h"
 #include "discod/start.h"
+#include "discod/takeover.h"
 #include "discod/upgrade.h"
 #include "discod/watchdog.h"
 
@@ -161,6 +162,7 @@ import_consul(struct parent *p)
 	char			*why;
 
 	takeover_find_state(&p->cfg);
+	takeover_init(p);
 	if ((why = takeover(&pv)) != NULL)
 		start_fail(p, "%s", why);
 }
@@ -199,6 +201,7 @@ clear(struct parent *p)
 {
 	size_t	i;
 
+	takeover_clear(p);
 	listen_close(p);
 	dirs_remove(p);
 	watchdog_free(p);

@@ -29,6 +29,7 @@
 #include "discod/self_check.h"
 #include "discod/sidecar_bind.h"
 #include "discod/standby.h"
+#include "discod/takeover.h"
 #include "discod/watchdog.h"
 
 #define PROC_TEXT_MAX 65536
@@ -324,7 +325,12 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_PROMOTE:
 		founding_restore(p);
-		standby_promote(p);
+		if (p->ballot == NULL)
+			standby_promote(p, "a disco server is the leader and "
+			    "no Consul server remains");
+		break;
+	case IMSG_TAKEOVER:
+		takeover_step(p, m);
 		break;
 	case IMSG_MONITOR:
 		monitor_set(p, m->body[0]);
@@ -367,6 +373,8 @@ on_ready(struct kid *k)
 {
 	if (k->proc == PROC_DNSD && k->parent->dns_log > 0)
 		send_dns_log(k);
+	if (k->proc == PROC_CATALOGD)
+		takeover_catalogd_ready(k->parent);
 	suite_check_ready(k->parent);
 }
 

@@ -34,6 +34,7 @@
 #include "discod/renew.h"
 #include "discod/sd_notify.h"
 #include "discod/start.h"
+#include "discod/takeover.h"
 
 #define LEAVE_STEP_MS	25000	/* for one child: gossipd leaves two pools */
 #define STOP_MS		5000	/* from STOP to SIGKILL */
@@ -70,6 +71,7 @@ suite_check_ready(struct parent *p)
 	start_done(p, 0);
 	memory_give_back();
 	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");
+	takeover_catalogd_ready(p);
 	reload_if_due(p);
 	secure_renew(p);
 	secure_store_servers(p);

@@ -13,6 +13,7 @@
  *	conditions.c	the node's current problems
  *	self_check.c	those that discod finds itself
  *	next_start.c	the trial of the next start
+ *	takeover.c	the vote of a server that has replaced one of Consul's
  *	standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
@@ -36,6 +37,7 @@
 
 struct address_watch;
 struct auto_reload;
+struct ballot;
 struct bound;
 struct control;
 struct host_files;
@@ -163,6 +165,10 @@ struct parent {
 
 	/* standby.c */
 	bool			 standby;	/* runs as a client for now */
+	bool			 was_standby;	/* since this process began */
+
+	/* takeover.c */
+	struct ballot		*ballot;	/* NULL without a takeover */
 
 	/* renew.c */
 	pid_t			 renewing;	/* the worker process, or 0 */

@@ -40,12 +40,13 @@ standby_configure(struct parent *p)
 {
 	struct conf_agent	*a = &p->cfg.agent;
 
-	if (a->standby) {
+	if (a->standby || p->was_standby) {
 		/* It joins a log, and begins none beside it. */
 		a->bootstrap = false;
 		a->bootstrap_expect = 0;
 	}
 	a->standby = p->standby;
+	a->takeover = p->ballot != NULL;
 	a->server = a->server && !p->standby;
 }
 
@@ -59,15 +60,14 @@ standby_init(struct parent *p)
 }
 
 void
-standby_promote(struct parent *p)
+standby_promote(struct parent *p, const char *why)
 {
 	size_t	i;
 
 	if (!p->standby || p->phase != SUITE_RUNNING ||
 	    listen_as_server(p) == -1)
 		return;
-	log_info("standby: a disco server is the leader and no Consul server "
-	    "remains; this node is now a server");
+	log_info("standby: %s; this node is now a server", why);
 	p->standby = false;
 	p->cfg.agent.standby = false;
 	p->cfg.agent.server = true;

@@ -18,8 +18,9 @@ bool standby_has_log(const struct parent *);
 
 /*
  * Turns a running standby into a server: opens the server ports, and restarts
- * gossipd, rpcd and catalogd.  Does nothing on any other node.
+ * gossipd, rpcd and catalogd.  Does nothing on any other node.  The reason is
+ * for the log.
  */
-void standby_promote(struct parent *);
+void standby_promote(struct parent *, const char *why);
 
 #endif

@@ -50,6 +50,8 @@ make_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
 		strmap_put(tags, TAG_ROOTS, a->roots);
 	if (!str_empty(a->claim) && !wan)
 		strmap_put(tags, TAG_CLAIM, a->claim);
+	if (a->standby && a->takeover)
+		tags_put_number(tags, TAG_STANDBY, a->port_rpc);
 	if (a->server) {
 		tags_put_number(tags, "port", a->port_rpc);
 		strmap_put(tags, "raft_vsn", "3");

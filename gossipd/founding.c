@@ -4,6 +4,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/types/names.h"
 #include "gossipd/founding.h"
 #include "gossipd/swim/tags.h"
 
@@ -46,7 +47,8 @@ founding_other_server(struct gossipd *g)
 	while ((m = serf_member_next(g->lan.serf, &i)) != NULL)
 		if (may_have_cluster(g, m) &&
 		    m->id->num != swim_self(serf_swim(g->lan.serf))->num &&
-		    consul_valid_server(ident_meta(m->id)))
+		    (consul_valid_server(ident_meta(m->id)) ||
+		    tag_has(ident_meta(m->id), TAG_STANDBY)))
 			return ident_name(m->id);
 	return NULL;
 }

@@ -315,8 +315,9 @@ pool_start(struct pool *p)
 	p->rules = (struct consul_rules){
 		.name = p->name, .id = str_or(a->node_id, ""),
 		.addr = gaddr_from_sockaddr(&ss),
-		.dc = str_or(a->datacenter, ""), .server = a->server,
-		.wan = p->wan
+		.dc = str_or(a->datacenter, ""), .wan = p->wan,
+		/* After a takeover, the remaining Consul servers cannot lead. */
+		.server = a->server && !a->takeover
 	};
 	p->timer = ev_timer_new(g->ev, on_timer, p);
 	p->snapshot_timer = ev_timer_new(g->ev, files_snapshot_flush, p);

@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
@@ -45,6 +46,7 @@ struct link_call {
 	uint32_t	 id;		/* of catalogd's CALL */
 	char		*method;
 	char		*fixed;		/* the server asked for, or NULL */
+	struct server_id direct;	/* of CALL_ADDRESS; its name is fixed */
 	char		*dc;		/* another datacenter, or NULL */
 	char		*server;	/* tried now */
 	uint8_t		*body;
@@ -310,6 +312,8 @@ choose(struct link_call *c, const char **why)
 	struct forward	*f = c->f;
 
 	*why = ERR_NO_SERVERS;
+	if (c->direct.name != NULL)
+		return &c->direct;
 	if (c->dc != NULL)
 		return servers_remote(f->servers, c->dc, ev_now(f->ev),
 		    &f->rng, &c->nservers, why);
@@ -434,8 +438,13 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 		return false;
 	}
 	c->method = xstrdup(str_or(m->method, ""));
-	if (m->target == CALL_SERVER)
+	if (m->target == CALL_SERVER || m->target == CALL_ADDRESS)
 		c->fixed = xstrdup(str_or(m->server, ""));
+	if (m->target == CALL_ADDRESS &&
+	    addr_parse(c->fixed, 0, &c->direct.addr) == 0) {
+		c->direct.name = c->fixed;
+		c->direct.use_tls = (m->flags & CALL_TLS) != 0;
+	}
 	if (m->target == CALL_DC)
 		c->dc = xstrdup(str_or(m->datacenter, ""));
 	c->write = what == NULL || !what->read;

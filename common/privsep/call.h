@@ -39,8 +39,10 @@ enum call_status {
 /* Returns the HTTP status for an error of an own method, or 0 for any other. */
 unsigned call_status_http(enum call_status);
 
+/* CALL_ADDRESS sends the call once to the "ip:port" in the field server. */
 enum call_target {
-	CALL_HERE, CALL_LEADER, CALL_ANY_SERVER, CALL_SERVER, CALL_DC
+	CALL_HERE, CALL_LEADER, CALL_ANY_SERVER, CALL_SERVER, CALL_DC,
+	CALL_ADDRESS
 };
 /*
  * Flags of msg_call.  The VIAs say whence a server has it: from one of its
@@ -51,10 +53,11 @@ enum call_target {
  * ADMIN: apid's client has no token, and is root on this node (by the Unix
  * socket): catalogd gives it the rights of one.
  * NOT_SERVER: rpcd has the call from a peer that is not a server.
+ * TLS: the host of a CALL_ADDRESS is expected to serve TLS.
  */
 enum {
 	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
-	CALL_NOT_SERVER = 32
+	CALL_NOT_SERVER = 32, CALL_TLS = 64
 };
 
 /*

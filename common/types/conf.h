@@ -43,6 +43,8 @@ enum conf_kind {
 	F(T, BOOL, , server, "ServerMode", 0, NULL)			\
 	F(T, BOOL, , standby, "Standby", 0, NULL) /* a client that becomes a \
 				server once it can join one's log */	\
+	/* It has replaced one of several Consul servers. */		\
+	F(T, BOOL, , takeover, "Takeover", 0, NULL)			\
 	F(T, BOOL, , read_replica, "ReadReplica", 0, NULL)		\
 	F(T, BOOL, , dev, "DevMode", 0, NULL)				\
 	F(T, STR, , founding_option, "FoundingOption", 0, NULL) /* as given */ \

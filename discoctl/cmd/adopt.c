@@ -16,7 +16,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/snapshot/archive.h"
-#include "discoctl/cmd/adopt_features.h"
+#include "common/takeover/adopt_features.h"
 #include "discoctl/cmd/adopt_plan.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/lock_proto.h"

@@ -17,6 +17,10 @@
  *
  * All of it is made under another name, and becomes raft/ when it is complete;
  * what was there before stays, as raft.1 and so on.
+ *
+ * After a takeover, the directory also has a fence against Consul, which is
+ * removed last.  disco's log is renamed before that, so that the next takeover
+ * starts from Consul's data.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -37,6 +41,7 @@
 #include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/takeover/fence.h"
 #include "discoctl/cmd/snapshot_consul.h"
 
 #define TERM	1
@@ -48,6 +53,8 @@ struct work {
 	const char		*dir;
 	char			*raft, *made;	/* DIR/raft, and before it is */
 	char			 id[37];	/* the server's */
+	char			*fence;		/* NULL if there is none */
+	int			 lock;		/* of DIR, or -1 */
 	const char		*address;
 	bool			 follow;
 	struct strmap		 servers;	/* ID: "10.0.0.2:8300" */
@@ -161,6 +168,24 @@ in_use(const struct work *w)
 		close(fd);
 	free(path);
 	return rc;
+}
+
+/* Finds the fence, and then keeps disco from running on the directory. */
+static int
+lock_fenced(struct work *w)
+{
+	w->fence = fence_path(w->dir);
+	if (access(w->fence, F_OK) == -1) {
+		str_set(&w->fence, NULL);
+		return 0;
+	}
+	if ((w->lock = open(w->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		return failed(w->dir);
+	if (flock(w->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+		return 0;
+	fprintf(stderr, "%s: the directory is in use; stop disco first\n",
+	    w->dir);
+	return -1;
 }
 
 /* ---- the files ---- */
@@ -285,24 +310,24 @@ make_files(const struct work *w, const struct archive_meta *m,
 
 /* Its new name in *kept, or NULL: there was none. */
 static int
-keep_old(const struct work *w, char **kept)
+keep_old(const char *path, char **kept)
 {
 	struct stat	st;
 	unsigned	i;
 
 	*kept = NULL;
-	if (lstat(w->raft, &st) == -1)
-		return errno == ENOENT ? 0 : failed(w->raft);
+	if (lstat(path, &st) == -1)
+		return errno == ENOENT ? 0 : failed(path);
 	for (i = 1; i < KEEP_MAX; i++) {
-		xasprintf(kept, "%s.%u", w->raft, i);
+		xasprintf(kept, "%s.%u", path, i);
 		if (lstat(*kept, &st) == -1 && errno == ENOENT &&
-		    rename(w->raft, *kept) == 0)
+		    rename(path, *kept) == 0)
 			return 0;
 		free(*kept);
 	}
 	*kept = NULL;
 	errno = EEXIST;
-	return failed(w->raft);
+	return failed(path);
 }
 
 static int
@@ -311,7 +336,7 @@ put_in_place(const struct work *w)
 	char	*kept;
 	int	 rc;
 
-	if (keep_old(w, &kept) == -1)
+	if (keep_old(w->raft, &kept) == -1)
 		return -1;
 	if ((rc = rename(w->made, w->raft)) == -1) {
 		(void)failed(w->raft);
@@ -323,12 +348,34 @@ put_in_place(const struct work *w)
 	return rc;
 }
 
+static int
+remove_fence(const struct work *w)
+{
+	char	*log, *kept = NULL;
+	int	 rc;
+
+	if (w->fence == NULL)
+		return 0;
+	xasprintf(&log, "%s/catalog/raft", w->dir);
+	if ((rc = keep_old(log, &kept)) == 0 && kept != NULL) {
+		printf("Moved %s to %s.\n", log, kept);
+		if (file_sync_dir_of(kept) == -1)
+			rc = failed(kept);
+	}
+	if (rc == 0 && (file_sync_dir_of(w->raft) == -1 ||
+	    file_remove(w->fence) == -1))
+		rc = failed(w->fence);
+	free(kept);
+	free(log);
+	return rc;
+}
+
 int
 consul_dir_make(const char *dir, const struct archive_meta *m,
     const char *address, bool follow, const uint8_t *state, size_t len)
 {
 	struct work	 w = { .dir = dir, .address = address,
-			     .follow = follow };
+			     .follow = follow, .lock = -1 };
 	char		 why[256];
 	const char	*refusal;
 	int		 rc = -1;
@@ -344,12 +391,16 @@ consul_dir_make(const char *dir, const struct archive_meta *m,
 	xasprintf(&w.made, "%s/raft.new.%ld", dir, (long)getpid());
 	find_servers(&w, state, len);
 	if (find_id(&w) == 0 && find_address(&w) == 0 && in_use(&w) == 0 &&
-	    make_files(&w, m, state, len) == 0 && put_in_place(&w) == 0) {
+	    lock_fenced(&w) == 0 && make_files(&w, m, state, len) == 0 &&
+	    put_in_place(&w) == 0 && remove_fence(&w) == 0) {
 		printf("Prepared %s at index %llu for server %s (%s).\n", dir,
 		    (unsigned long long)m->index, w.id, w.address);
 		rc = 0;
 	}
 	strmap_clear(&w.servers);
+	if (w.lock != -1)
+		close(w.lock);
+	free(w.fence);
 	free(w.made);
 	free(w.raft);
 	return rc;

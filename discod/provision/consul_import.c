@@ -271,6 +271,11 @@ takeover_find_state(struct config *c)
 	}
 	xasprintf(&catalog, "%s/%s", c->data_dir, dirs_name(PROC_CATALOGD));
 	xasprintf(&ours, "%s/raft", catalog);
+	/* A directory that was prepared for Consul must not look empty. */
+	if (stat(theirs, &st) == -1 && !replica_dir_has_log(catalog)) {
+		free(theirs);
+		xasprintf(&theirs, "%s/raft/snapshots", c->data_dir);
+	}
 	if (!c->agent.server || stat(theirs, &st) == -1)
 		;
 	else if (!replica_dir_has_log(catalog) && c->restore == NULL) {

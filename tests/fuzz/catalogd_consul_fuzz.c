@@ -56,7 +56,7 @@ log_file(const uint8_t *p, size_t n, const struct wal_segment *segment)
 {
 	uint8_t *db = memcpy(xmalloc(n + 1), p, n);
 	struct consul_log log = { db, n, segment != NULL, segment, 1 };
-	struct consul_voters v = { 0 };
+	struct consul_summary v = { 0 };
 	struct store *s = store_new();
 	char err[512] = "";
 	uint64_t index;
@@ -70,6 +70,7 @@ log_file(const uint8_t *p, size_t n, const struct wal_segment *segment)
 		can_be_kept(s, index);
 	else if (err[0] == '\0')
 		abort();
+	schema_clear(&consul_summary_schema, &v);
 	store_free(s);
 	free(db);
 }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/query/scope.h"
-#include "discoctl/cmd/adopt_features.h"
+#include "common/takeover/adopt_features.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -319,6 +319,55 @@ START_TEST(damaged_snapshot_is_stepped_over)
 }
 END_TEST
 
+START_TEST(log_that_ends_before_a_damaged_snapshot_is_refused)
+{
+	char dir[64], from[256], to[256];
+
+	make_copy(dir, sizeof(dir));
+	flip(dir, NEWEST "/state.bin", 3000);
+	in_dir(from, sizeof(from), dir, NEWEST);
+	in_dir(to, sizeof(to), dir, "raft/snapshots/2-900-1797912352275");
+	ck_assert_int_eq(rename(from, to), 0);
+	refused(dir, "the log ends before it");
+	unit_dir_remove(dir);
+}
+END_TEST
+
+static struct consul_summary
+summary_of(const char *dir)
+{
+	struct origin *o = origin_open(dir, true);
+	struct consul_summary sum;
+
+	origin_summarize(o, &sum);
+	origin_free(o);
+	ck_assert_msg(str_empty(sum.error), "%s", sum.error);
+	return sum;
+}
+
+START_TEST(entries_of_a_term_before_the_snapshot_are_skipped)
+{
+	struct consul_summary sum = summary_of(RECORDED);
+	char dir[64], path[256], *text, *term;
+	size_t len;
+
+	ck_assert(sum.tail.term == 2 && sum.tail.index > 57);
+	ck_assert(tail_votes_alone(&sum.tail, NODE_ID));
+	schema_clear(&consul_summary_schema, &sum);
+	make_copy(dir, sizeof(dir));
+	in_dir(path, sizeof(path), dir, NEWEST "/meta.json");
+	ck_assert_ptr_nonnull(text = file_read(path, 4096, &len));
+	ck_assert_ptr_nonnull(term = strstr(text, "\"Term\":2"));
+	term[strlen("\"Term\":")] = '3';
+	ck_assert_int_eq(file_write_atomic(path, text, len, 0600), 0);
+	sum = summary_of(dir);
+	ck_assert(sum.tail.term == 3 && sum.tail.index == 57);
+	schema_clear(&consul_summary_schema, &sum);
+	free(text);
+	unit_dir_remove(dir);
+}
+END_TEST
+
 START_TEST(damaged_log_is_refused)
 {
 	char dir[64], path[256];
@@ -373,6 +422,8 @@ UNIT_MAIN("catalogd_origin",
     snapshot_and_log_are_the_state,
     log_comes_to_what_consul_had,
     damaged_snapshot_is_stepped_over,
+    log_that_ends_before_a_damaged_snapshot_is_refused,
+    entries_of_a_term_before_the_snapshot_are_skipped,
     damaged_log_is_refused,
     directory_in_use_is_refused,
     found_state_is_taken_by_the_only_server)

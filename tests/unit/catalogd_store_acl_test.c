@@ -649,7 +649,7 @@ see_all(const struct store *s)
 START_TEST(opens_a_consul_log_that_an_earlier_version_took_over)
 {
 	struct store *now = store_new(), *then = store_new();
-	struct consul_voters v = { 0 };
+	struct consul_summary v = { 0 };
 	struct consul_log log;
 	struct wbuf a, b;
 	const char *why = "";
@@ -663,6 +663,7 @@ START_TEST(opens_a_consul_log_that_an_earlier_version_took_over)
 	log = (struct consul_log){ .db = (uint8_t *)db, .dblen = dblen };
 	ck_assert_msg(consul_log_replay(now, 0, NULL, 0, &log, &v, err,
 	    sizeof(err)) != 0, "%s", err);
+	schema_clear(&consul_summary_schema, &v);
 	ck_assert_msg(store_restore(then, 100, (uint8_t *)state, len,
 	    &why) == 0, "%s", why);
 	a = see_all(now);

@@ -9,7 +9,7 @@
 #include "common/base/buf.h"
 #include "common/base/file.h"
 #include "common/snapshot/archive.h"
-#include "discoctl/cmd/adopt_features.h"
+#include "common/takeover/adopt_features.h"
 #include "discoctl/cmd/adopt_plan.h"
 #include "tests/unit/common_unit.h"
 

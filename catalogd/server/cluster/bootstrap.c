@@ -19,6 +19,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
+#include "common/types/names.h"
 
 #define FRESH_MS 3000		/* an answer counts so long for a bootstrap */
 #define AGAIN_MS 500
@@ -138,6 +139,37 @@ objection(struct server *srv, const struct member *m)
 	return NULL;
 }
 
+/* Logs why this server begins no log, but repeats a reason only rarely. */
+static void
+log_objection(struct server *srv, const char *name, const char *why)
+{
+	struct membership *r = srv->membership;
+
+	if (why == r->objection &&
+	    ev_now(srv->ev) - r->objection_ms <= REMIND_MS)
+		return;
+	r->objection = why;
+	r->objection_ms = ev_now(srv->ev);
+	log_warnx("raft: not %s: server %s %s", r->restore != NULL ?
+	    "restoring the backup" : "creating a new cluster", name, why);
+}
+
+/* Returns true if a standby has the data of Consul's servers. */
+static bool
+awaits_takeover(struct server *srv)
+{
+	struct member_row *row;
+
+	RB_FOREACH(row, member_tree, &srv->members)
+		if (row->m.status != MEMBER_LEFT &&
+		    strmap_get(&row->m.tags, TAG_STANDBY) != NULL) {
+			log_objection(srv, row->m.name, "is a standby with "
+			    "Consul's data; waiting for it to take over");
+			return true;
+		}
+	return false;
+}
+
 static void
 boot_alone(struct server *srv)
 {
@@ -161,14 +193,8 @@ boot_alone(struct server *srv)
 		    sizeof(self.node_id));
 		server_rpc_addr(srv, self.address, sizeof(self.address));
 		(void)replica_bootstrap(srv->replica, &self, 1);
-	} else if (why != r->objection ||
-	    ev_now(srv->ev) - r->objection_ms > REMIND_MS) {
-		r->objection = why;
-		r->objection_ms = ev_now(srv->ev);
-		log_warnx("raft: not %s: server %s %s", r->restore != NULL ?
-		    "restoring the backup" : "creating a new cluster", name,
-		    why);
-	}
+	} else
+		log_objection(srv, name, why);
 }
 
 /*
@@ -215,6 +241,8 @@ boot_round(struct server *srv)
 	uint64_t begun = 0;
 	size_t i;
 
+	if (r->restore == NULL && awaits_takeover(srv))
+		return;
 	if (!is_only_founder(srv))
 		r->only_founder_ms = 0;
 	else if (r->only_founder_ms == 0)

@@ -21,6 +21,8 @@
 enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
 #define TYPES		128
+#define TEXT_MAX	128	/* of a server's ID or address */
+#define IDS_MAX		1024	/* servers that a summary remembers */
 
 /* Servers that verify their log write this type, with these Extensions. */
 #define CHECKPOINT	41
@@ -28,9 +30,9 @@ enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 
 struct replay {
 	struct store	*store;
-	uint64_t	 last;
+	uint64_t	 first, last;	/* first is the snapshot's index */
 	struct consul_parts *parts;
-	struct consul_voters *voters;
+	struct consul_summary *summary;
 	unsigned	 left_out[TYPES];
 	unsigned	 foreign;	/* entries outside the local scope */
 	char		*err;
@@ -77,52 +79,59 @@ decode(const uint8_t *p, size_t len, struct consul_record *x)
 
 /* ---- memberships ---- */
 
-/* { Suffrage, ID, Address }, of which Suffrage 0 is a vote. */
-static void
-one_server(struct rbuf *r, struct consul_voters *v)
-{
-	const uint8_t	*key, *id = NULL;
-	size_t		 n, keylen, idlen = 0;
-	uint64_t	 suffrage = 0;
+/* A Suffrage of 0 is a vote. */
+#define CONSUL_PEER(F, T)						\
+	F(T, UINT, , suffrage, "Suffrage", 0, NULL)			\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , address, "Address", 0, NULL)
+SCHEMA_DECLARE(consul_peer, CONSUL_PEER)
+SCHEMA_DEFINE(consul_peer, CONSUL_PEER)
+#define CONSUL_PEERS(F, T)						\
+	F(T, LIST, consul_peer, servers, "Servers", 0, NULL)
+SCHEMA_DECLARE(consul_peers, CONSUL_PEERS)
+SCHEMA_DEFINE(consul_peers, CONSUL_PEERS)
 
-	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
-		key = mp_get_raw(r, &keylen);
-		if (mp_raw_is(key, keylen, "Suffrage"))
-			suffrage = mp_get_uint(r);
-		else if (mp_raw_is(key, keylen, "ID"))
-			id = mp_get_raw(r, &idlen);
-		else
-			mp_skip(r);
-	}
-	if (!rb_ok(r) || suffrage != 0)
-		return;
-	if (v->n++ == 0 && id != NULL && idlen < sizeof(v->id))
-		memcpy(v->id, id, idlen);
+bool
+consul_summary_add(struct consul_summary *sum, const char *id,
+    const char *address, bool voter)
+{
+	struct raft_server	*s;
+
+	if (sum->tail.servers.n == TAKEOVER_SERVERS_MAX)
+		return false;
+	s = VEC_ADD(&sum->tail.servers);
+	s->id = xstrndup(str_or(id, ""), TEXT_MAX);
+	s->address = xstrndup(str_or(address, ""), TEXT_MAX);
+	s->voter = voter;
+	if (sum->ids.n < IDS_MAX && !strs_has(&sum->ids, s->id))
+		strs_add(&sum->ids, s->id);
+	return true;
 }
 
 static int
 membership(struct replay *r, const struct consul_record *x)
 {
-	struct consul_voters	 v = { 0 };
-	const uint8_t		*key;
-	size_t			 n, k, keylen;
+	struct consul_tail	*tail = &r->summary->tail;
+	struct consul_peers	 conf;
+	struct consul_peer	*p;
 	struct rbuf		 b;
+	int			 rc = 0;
 
 	rb_init(&b, x->data, x->len);
-	for (n = mp_get_map(&b); n > 0 && rb_ok(&b); n--) {
-		key = mp_get_raw(&b, &keylen);
-		if (!mp_raw_is(key, keylen, "Servers")) {
-			mp_skip(&b);
-			continue;
-		}
-		for (k = mp_get_array(&b); k > 0 && rb_ok(&b); k--)
-			one_server(&b, &v);
-	}
-	if (!rb_ok(&b))
+	if (schema_decode(&consul_peers_schema, &b, &conf) == -1)
 		return refuse(r, "log record %llu: %s",
 		    (unsigned long long)x->index, b.err);
-	*r->voters = v;
-	return 0;
+	schema_clear(&consul_tail_schema, tail);
+	*tail = (struct consul_tail){ .term = x->term, .conf_index = x->index };
+	for (size_t i = 0; i < conf.servers.n && rc == 0; i++) {
+		p = &conf.servers.item[i];
+		if (!consul_summary_add(r->summary, p->id, p->address,
+		    p->suffrage == 0))
+			rc = refuse(r, "log record %llu has too many servers",
+			    (unsigned long long)x->index);
+	}
+	schema_clear(&consul_peers_schema, &conf);
+	return rc;
 }
 
 /* ---- commands ---- */
@@ -214,11 +223,15 @@ apply_record(const struct consul_record *x, void *arg)
 
 	if (x->index <= r->last)
 		return 0;	/* the snapshot has it */
+	/* A snapshot from the leader can leave entries that it has replaced. */
+	if (x->term < r->summary->tail.term && r->last == r->first)
+		return 0;
 	if (x->index != r->last + 1)
 		return refuse(r, "log records %llu to %llu are missing",
 		    (unsigned long long)r->last + 1,
 		    (unsigned long long)x->index - 1);
 	r->last = x->index;
+	r->summary->tail.term = x->term;
 	if (x->type == LOG_MEMBERSHIP)
 		return membership(r, x);
 	if (x->type != LOG_COMMAND)
@@ -260,10 +273,10 @@ tell_left_out(const struct replay *r)
 uint64_t
 consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
     size_t statelen, const struct consul_log *log,
-    struct consul_voters *voters, char *err, size_t errlen)
+    struct consul_summary *summary, char *err, size_t errlen)
 {
-	struct replay	 r = { .store = s, .last = index, .voters = voters,
-			    .err = err, .errlen = errlen };
+	struct replay	 r = { .store = s, .first = index, .last = index,
+			    .summary = summary, .err = err, .errlen = errlen };
 	struct wal_reader wal = { log->segment, log->nsegments, index,
 			    apply_record, &r, err, errlen };
 	struct bolt	 b;
@@ -281,6 +294,10 @@ consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
 	if (rc != 0)
 		return 0;
 	tell_left_out(&r);
+	summary->tail.index = r.last;
+	if (r.foreign > 0)
+		strs_add(&summary->features, "Peers, namespaces or partitions "
+		    "in the log: Their entries are skipped.");
 	if (r.last == 0)
 		(void)snprintf(err, errlen, "the log is empty");
 	return r.last;

@@ -21,6 +21,7 @@
 
 #include "catalogd/server/snapshot/consul_wal.h"
 #include "catalogd/store/store.h"
+#include "common/takeover/vote.h"
 
 /* The files of a log, in memory. */
 struct consul_log {
@@ -31,19 +32,21 @@ struct consul_log {
 	size_t			  nsegments;
 };
 
-/* Who had a vote, by the last membership. */
-struct consul_voters {
-	unsigned	 n;
-	char		 id[64];	/* of the first */
-};
+/*
+ * Appends a server to the summary's configuration.  Returns false if there are
+ * too many.
+ */
+bool consul_summary_add(struct consul_summary *, const char *id,
+    const char *address, bool voter);
 
 /*
  * Carries out what is later than the state in the store, which is that of index
  * (0: there is none) with these records.  Returns the last index, or 0 and one
- * line.
+ * line.  The summary must have the term and the servers of that state, and gets
+ * those at the end of the log.
  */
 uint64_t consul_log_replay(struct store *, uint64_t index,
     const uint8_t *state, size_t statelen, const struct consul_log *,
-    struct consul_voters *, char *err, size_t errlen);
+    struct consul_summary *, char *err, size_t errlen);
 
 #endif

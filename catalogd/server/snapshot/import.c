@@ -2,8 +2,7 @@
  * See import.h.  The process that reads sends the state, or why there is none,
  * down a pipe:
  *
- *	index u64  voters u32  the first one's id, 64 bytes
- *	then the store's records; index 0: text
+ *	index u64, a consul_summary, and then the store's records
  */
 #include "catalogd/server/snapshot/import.h"
 
@@ -18,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "catalogd/server/snapshot/import_int.h"
@@ -27,10 +25,11 @@
 #include "common/base/log.h"
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
+#include "common/takeover/adopt_features.h"
 
 #define CHUNK		65536
 #define FILES		(2 + 2 * ORIGIN_SNAPSHOTS + WAL_SEGMENTS_MAX)
-#define HEAD		(8 + 4 + sizeof(((struct consul_voters *)0)->id))
+#define HEAD_MAX	(1u << 20)	/* the index and the summary */
 
 struct origin {
 	char			*path;
@@ -38,7 +37,8 @@ struct origin {
 	struct origin_files	 files;
 	char			 error[1024];
 	struct wbuf		 bytes;		/* as they came */
-	struct consul_voters	 voters;
+	bool			 summary_only;
+	struct consul_summary	 summary;
 	struct replica_state	 state;
 };
 
@@ -248,6 +248,7 @@ origin_free(struct origin *o)
 	for (n = list_files(&o->files, fd); n > 0; n--)
 		close(fd[n - 1]);
 	wb_free(&o->bytes);
+	schema_clear(&consul_summary_schema, &o->summary);
 	free(o->path);
 	free(o);
 }
@@ -265,10 +266,41 @@ send_all(int fd, const void *bytes, size_t n)
 			_exit(1);
 }
 
+static bool
+note_token(const struct acl_token *token, void *arg)
+{
+	struct consul_summary	*sum = arg;
+
+	if (token->expires.sec != 0)
+		return true;
+	str_set(&sum->token, token->secret);
+	return false;
+}
+
+static void
+note_features(struct consul_summary *sum, const struct wbuf *state)
+{
+	size_t	 count[ADOPT_FEATURES];
+	char	*text;
+
+	if (adopt_count_features(state->p, state->len, NULL, count) == -1) {
+		strs_add(&sum->features, "A record could not be checked.");
+		return;
+	}
+	for (size_t i = 0; i < ADOPT_FEATURES; i++) {
+		if (count[i] == 0)
+			continue;
+		xasprintf(&text, "%s (%zu): %s", adopt_features[i].name,
+		    count[i], adopt_features[i].effect);
+		strs_add(&sum->features, text);
+		free(text);
+	}
+}
+
 static _Noreturn void
 reader(const struct origin *o, int out, bool sandbox)
 {
-	struct consul_voters	 voters = { 0 };
+	struct consul_summary	 sum = { 0 };
 	struct store		*store;
 	uint64_t		 index = 0;
 	struct wbuf		 head, w;
@@ -277,15 +309,18 @@ reader(const struct origin *o, int out, bool sandbox)
 	wb_init(&head, 0);
 	wb_init(&w, 0);
 	if (sandbox_syscalls(&reader_role, err, sizeof(err)) == 0 || !sandbox)
-		index = origin_load(&o->files, &store, &voters, err,
-		    sizeof(err));
+		index = origin_load(&o->files, &store, &sum, err, sizeof(err));
 	if (index != 0)
 		store_dump(store, &w);
 	else
-		wb_str(&w, err);
+		str_set(&sum.error, err);
+	if (index != 0 && o->summary_only) {
+		store_each_acl_manager(store, note_token, &sum);
+		note_features(&sum, &w);
+		wb_reset(&w);
+	}
 	wb_u64(&head, index);
-	wb_u32(&head, voters.n);
-	wb_bytes(&head, voters.id, sizeof(voters.id));
+	schema_encode(&consul_summary_schema, &sum, &head);
 	send_all(out, head.p, head.len);
 	send_all(out, w.p, w.len);
 	_exit(0);
@@ -305,7 +340,7 @@ receive(struct origin *o, int fd)
 		if (n == -1)
 			return -1;
 		wb_bytes(&o->bytes, buf, (size_t)n);
-		if (o->bytes.len > HEAD + (size_t)ARCHIVE_STATE_MAX) {
+		if (o->bytes.len > HEAD_MAX + (size_t)ARCHIVE_STATE_MAX) {
 			errno = EFBIG;
 			return -1;
 		}
@@ -316,25 +351,24 @@ receive(struct origin *o, int fd)
 static void
 understand(struct origin *o, int status)
 {
-	const uint8_t	*id;
 	struct rbuf	 r;
+	size_t		 head;
 
 	rb_init(&r, o->bytes.p, o->bytes.len);
 	o->state.index = rb_u64(&r);
-	o->voters.n = rb_u32(&r);
-	id = rb_bytes(&r, sizeof(o->voters.id));
-	if (!rb_ok(&r) || status != 0)
+	if (schema_decode(&consul_summary_schema, &r, &o->summary) == -1 ||
+	    status != 0)
 		fail(o, "the reader process ended with %s %d",
 		    WIFSIGNALED(status) ? "signal" : "status",
 		    WIFSIGNALED(status) ? WTERMSIG(status) :
 		    WEXITSTATUS(status));
 	else if (o->state.index == 0)
-		fail(o, "%.*s", (int)r.n, (const char *)r.p);
+		fail(o, "%s", str_or(o->summary.error, "there is no state"));
 	else {
-		memcpy(o->voters.id, id, sizeof(o->voters.id) - 1);
+		head = o->bytes.len - r.n;
 		store_dump_restore_mark(RESTORE_MARK_IMPORT, &o->bytes);
-		o->state.p = o->bytes.p + HEAD;
-		o->state.len = o->bytes.len - HEAD;
+		o->state.p = o->bytes.p + head;
+		o->state.len = o->bytes.len - head;
 	}
 }
 
@@ -373,6 +407,16 @@ origin_read(struct origin *o, bool sandbox)
 		understand(o, status);
 }
 
+void
+origin_summarize(struct origin *o, struct consul_summary *sum)
+{
+	/* An agent that must have its sandbox fails to start without it. */
+	o->summary_only = true;
+	origin_read(o, false);
+	schema_copy(&consul_summary_schema, sum, &o->summary);
+	str_set(&sum->error, o->error);
+}
+
 const struct replica_state *
 origin_state(const struct origin *o, const char *node_id, char *err,
     size_t errlen)
@@ -380,8 +424,7 @@ origin_state(const struct origin *o, const char *node_id, char *err,
 	if (o->error[0] != '\0')
 		(void)snprintf(err, errlen, "%s: %s: %s", o->found ?
 		    "data_dir" : "restore", o->path, o->error);
-	else if (o->found && (o->voters.n != 1 ||
-	    strcasecmp(o->voters.id, str_or(node_id, "")) != 0))
+	else if (o->found && !tail_votes_alone(&o->summary.tail, node_id))
 		(void)snprintf(err, errlen, "data_dir: %s belonged to one of "
 		    "several Consul servers; use -standby to wait while other "
 		    "servers still run Consul, and on the last server use "

@@ -15,6 +15,7 @@
 #include <stdbool.h>
 
 #include "catalogd/raft/raft.h"
+#include "common/takeover/vote.h"
 
 struct origin;
 
@@ -26,6 +27,8 @@ struct origin *origin_open(const char *path, bool found);
 void origin_free(struct origin *);
 /* sandbox: it must be had. */
 void origin_read(struct origin *, bool sandbox);
+/* Reads only the summary, or its error.  The caller clears it. */
+void origin_summarize(struct origin *, struct consul_summary *);
 /* NULL and err: one line that names the path. */
 const struct replica_state *origin_state(const struct origin *,
     const char *node_id, char *err, size_t errlen);

@@ -32,9 +32,10 @@ struct origin_files {
 
 /*
  * Reads them into a new store, which the caller frees.  Returns the index up to
- * which it has the state, or 0 and one line.  voters: none, for a backup.
+ * which it has the state, or 0 and one line.  The caller clears the summary,
+ * which is empty for a backup.
  */
 uint64_t origin_load(const struct origin_files *, struct store **,
-    struct consul_voters *voters, char *err, size_t errlen);
+    struct consul_summary *, char *err, size_t errlen);
 
 #endif

@@ -93,20 +93,22 @@ number_of(const struct json *j, const char *key)
 	    strtoull(v->str, NULL, 10) : 0;
 }
 
-static void
-read_voters(const struct json *meta, struct consul_voters *v)
+/* Returns false if the snapshot has too many servers. */
+static bool
+read_tail(const struct json *meta, struct consul_summary *sum)
 {
-	const struct json	*j = json_get(meta, "Configuration"), *id;
+	const struct json	*j = json_get(meta, "Configuration");
 
-	memset(v, 0, sizeof(*v));
+	schema_clear(&consul_summary_schema, sum);
+	sum->tail.term = number_of(meta, "Term");
+	sum->tail.conf_index = number_of(meta, "ConfigurationIndex");
 	if (j == NULL || (j = json_get(j, "Servers")) == NULL)
-		return;
-	for (j = j->child; j != NULL; j = j->next) {
-		if (number_of(j, "Suffrage") != 0 || v->n++ > 0)
-			continue;
-		if ((id = json_get(j, "ID")) != NULL && id->str != NULL)
-			(void)snprintf(v->id, sizeof(v->id), "%s", id->str);
-	}
+		return true;
+	for (j = j->child; j != NULL; j = j->next)
+		if (!consul_summary_add(sum, json_text(j, "ID"),
+		    json_text(j, "Address"), number_of(j, "Suffrage") == 0))
+			return false;
+	return true;
 }
 
 /* Are these the bytes that the description is of? */
@@ -128,7 +130,7 @@ sum_is(const struct json *meta, const uint8_t *p, size_t len)
 /* The records of a snapshot, to be freed; *index: up to where. */
 static uint8_t *
 load_snapshot(const struct origin_snapshot *f, struct store *s,
-    uint64_t *index, size_t *len, struct consul_voters *voters, char *err,
+    uint64_t *index, size_t *len, struct consul_summary *sum, char *err,
     size_t errlen)
 {
 	size_t		 n;
@@ -145,8 +147,9 @@ load_snapshot(const struct origin_snapshot *f, struct store *s,
 		(void)none(err, errlen, "checksum mismatch");
 	else if (meta != NULL) {
 		*index = number_of(meta, "Index");
-		read_voters(meta, voters);
-		if (*index == 0)
+		if (!read_tail(meta, sum))
+			*index = none(err, errlen, "it has too many servers");
+		else if (*index == 0)
 			(void)none(err, errlen, "the snapshot has no index");
 		else if (load_state(s, *index, p, *len, err, errlen) == 0)
 			*index = 0;
@@ -164,7 +167,7 @@ load_snapshot(const struct origin_snapshot *f, struct store *s,
 /* The newest snapshot that is good, as Consul starts with it. */
 static uint8_t *
 newest(const struct origin_files *f, struct store **s, uint64_t *index,
-    size_t *len, struct consul_voters *voters)
+    size_t *len, struct consul_summary *sum)
 {
 	const struct origin_snapshot	*x;
 	uint8_t				*p;
@@ -173,7 +176,7 @@ newest(const struct origin_files *f, struct store **s, uint64_t *index,
 
 	for (i = 0; i < f->nsnapshots; i++) {
 		x = &f->snapshot[i];
-		p = load_snapshot(x, *s, index, len, voters, why, sizeof(why));
+		p = load_snapshot(x, *s, index, len, sum, why, sizeof(why));
 		if (p != NULL) {
 			log_info("restore: using snapshot %s", x->name);
 			return p;
@@ -182,6 +185,7 @@ newest(const struct origin_files *f, struct store **s, uint64_t *index,
 		    why);
 		store_free(*s);
 		*s = store_new();
+		schema_clear(&consul_summary_schema, sum);
 	}
 	*index = *len = 0;
 	return NULL;
@@ -204,7 +208,7 @@ map_file(int fd, size_t *len)
 
 static uint64_t
 load_consul(const struct origin_files *f, struct store **s,
-    struct consul_voters *voters, char *err, size_t errlen)
+    struct consul_summary *sum, char *err, size_t errlen)
 {
 	struct wal_segment	 segment[WAL_SEGMENTS_MAX], *x = segment;
 	struct consul_log	 log = { .wal = f->wal, .segment = segment,
@@ -225,9 +229,14 @@ load_consul(const struct origin_files *f, struct store **s,
 			return none(err, errlen, "raft/wal/%s: %s", x->name,
 			    strerror(errno));
 	}
-	state = newest(f, s, &begin, &len, voters);
-	index = consul_log_replay(*s, begin, state, len, &log, voters, err,
+	state = newest(f, s, &begin, &len, sum);
+	index = consul_log_replay(*s, begin, state, len, &log, sum, err,
 	    errlen);
+	/* A server may have acknowledged entries that only this snapshot has. */
+	if (index != 0 && f->nsnapshots > 0 && (index < f->snapshot[0].index ||
+	    sum->tail.term < f->snapshot[0].term))
+		index = none(err, errlen, "raft/snapshots/%s is damaged, and "
+		    "the log ends before it", f->snapshot[0].name);
 	if (index != 0)
 		log_info("restore: replayed Consul's log up to index %llu",
 		    (unsigned long long)index);
@@ -237,10 +246,10 @@ load_consul(const struct origin_files *f, struct store **s,
 
 uint64_t
 origin_load(const struct origin_files *f, struct store **s,
-    struct consul_voters *voters, char *err, size_t errlen)
+    struct consul_summary *sum, char *err, size_t errlen)
 {
-	memset(voters, 0, sizeof(*voters));
+	memset(sum, 0, sizeof(*sum));
 	*s = store_new();
 	return f->log == -1 ? load_archive(f->archive, *s, err, errlen) :
-	    load_consul(f, s, voters, err, errlen);
+	    load_consul(f, s, sum, err, errlen);
 }

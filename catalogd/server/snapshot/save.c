@@ -41,7 +41,7 @@ int
 backup_verify(int fd, char *err, size_t errlen)
 {
 	struct origin_files f = { .archive = fd, .log = -1 };
-	struct consul_voters none;
+	struct consul_summary none;
 	struct store *s;
 	uint64_t index;
 

@@ -21,11 +21,11 @@ void
 backup_settings(int fd, struct errand *e)
 {
 	struct origin_files	 files = { .archive = fd, .log = -1 };
-	struct consul_voters	 voters;
+	struct consul_summary	 none;
 	struct store		*store;
 	char			 err[512];
 
-	if (origin_load(&files, &store, &voters, err, sizeof(err)) == 0)
+	if (origin_load(&files, &store, &none, err, sizeof(err)) == 0)
 		str_set(&e->error, err);
 	else {
 		store_each_acl_token(store, note_token, &e->has_acls);

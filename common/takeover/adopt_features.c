@@ -19,7 +19,7 @@
 #include "common/types/acl.h"
 #include "common/types/lease.h"
 #include "common/types/rpc.h"
-#include "discoctl/cmd/adopt_features.h"
+#include "common/takeover/adopt_features.h"
 
 enum {
 	RECORD_REGISTER = 0, RECORD_KEY = 2, RECORD_QUERY = 7,

@@ -3,8 +3,8 @@
  * find them in a snapshot.  A snapshot is complete whatever the agent and the
  * version of Consul, while lists of the API are filtered or missing.
  */
-#ifndef DISCOCTL_CMD_ADOPT_FEATURES_H
-#define DISCOCTL_CMD_ADOPT_FEATURES_H
+#ifndef COMMON_TAKEOVER_ADOPT_FEATURES_H
+#define COMMON_TAKEOVER_ADOPT_FEATURES_H
 
 #include <stddef.h>
 #include <stdint.h>

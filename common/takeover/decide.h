@@ -1,0 +1,71 @@
+/*
+ * The decision of a standby that has replaced a Consul server: a pure function
+ * of its own vote and of what the other servers have reported.
+ * docs/internals/takeover.md explains why it is safe.
+ */
+#ifndef COMMON_TAKEOVER_DECIDE_H
+#define COMMON_TAKEOVER_DECIDE_H
+
+#include "common/takeover/vote.h"
+
+/* The most hosts that one decision considers. */
+#define TAKEOVER_PEERS_MAX	128
+
+enum takeover_kind {
+	TAKEOVER_UNASKED,	/* The first call has not ended. */
+	TAKEOVER_SILENT,
+	TAKEOVER_STANDBY,
+	TAKEOVER_CONSUL,	/* It is a Consul server. */
+	TAKEOVER_DISCO		/* It is a disco server. */
+};
+
+/* The last response from an RPC address.  The decision frees nothing. */
+struct takeover_peer {
+	char			*address;
+	enum takeover_kind	 kind;
+	struct takeover_vote	 vote;		/* This is a standby's. */
+	char			*leader;	/* A server reports this. */
+	/*
+	 * A Consul server has reported its leader and then this log, both after
+	 * the last change of any vote.  The log has no conf_index, and no
+	 * servers if that request has failed.
+	 */
+	bool			 examined;
+	struct consul_tail	 tail;
+};
+
+enum takeover_action {
+	TAKEOVER_WAIT,
+	TAKEOVER_FENCE,		/* Keep Consul from starting on this log. */
+	TAKEOVER_DELEGATE,	/* Give the vote to the subject. */
+	TAKEOVER_FOUND,		/* Import this log, and lead. */
+	TAKEOVER_JOIN		/* Join the disco server at the subject. */
+};
+
+enum takeover_wait {
+	WAIT_RESPONSES,		/* A first response is outstanding. */
+	WAIT_CONSUL_LEADS,	/* The subject is Consul's leader. */
+	WAIT_VOTES,		/* The standbys have too few. */
+	WAIT_HALF_SILENT,	/* They have half, but the subject is silent, */
+	WAIT_HALF_LEADER,	/* or it knows a leader, */
+	WAIT_HALF_DIFFERS,	/* or its log has another term or servers, */
+	WAIT_HALF_UNKNOWN,	/* or it does not report its servers. */
+	WAIT_CONFIRMATION,	/* Other standbys must fence or delegate. */
+	WAIT_SUCCESSOR,		/* The subject has this standby's vote. */
+	WAIT_SPENT		/* This standby can only join. */
+};
+
+/* The pointers are borrowed from the arguments of takeover_decide(). */
+struct takeover_decision {
+	enum takeover_action	 action;
+	enum takeover_wait	 wait;
+	const char		*subject;	/* An address or a node ID. */
+	size_t			 votes, voters;	/* The standbys have so many. */
+	bool			 examine;	/* It needs Consul's logs. */
+};
+
+/* n must not exceed TAKEOVER_PEERS_MAX. */
+struct takeover_decision takeover_decide(const struct takeover_vote *self,
+    const struct takeover_peer *peers, size_t n);
+
+#endif
