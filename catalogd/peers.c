@@ -54,9 +54,9 @@ peer_free(struct peer_table *t, struct peer *p)
 void
 peers_clear(struct peer_table *t)
 {
-	struct peer	*p;
+	struct peer	*p, *next;
 
-	while ((p = RB_ROOT(&t->peers)) != NULL)
+	RB_FOREACH_SAFE(p, peers, &t->peers, next)
 		peer_free(t, p);
 }
 
