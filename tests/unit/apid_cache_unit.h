@@ -199,6 +199,14 @@ calls_number(const struct calls *calls)
 	return answer_number;
 }
 
+struct shared *
+calls_shared(const struct calls *calls, const uint8_t *body)
+{
+	(void)calls;
+	(void)body;
+	return NULL;
+}
+
 uint64_t
 calls_before(const struct calls *calls)
 {

@@ -112,6 +112,16 @@ decide(const char *answers)
 static struct apid	apid;
 static struct listener	listener = { .apid = &apid, .kind = SOCK_HTTP_TCP };
 
+/* These requests have no connection, and so no address. */
+const union MHD_ConnectionInfo *
+MHD_get_connection_info(struct MHD_Connection *conn,
+    enum MHD_ConnectionInfoType type, ...)
+{
+	(void)conn;
+	(void)type;
+	return NULL;
+}
+
 static void
 get(struct request *r, const char *path)
 {
