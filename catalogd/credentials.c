@@ -26,7 +26,7 @@
 
 /* A token that is stored with a registration. */
 struct credential {
-	const char		*secret;
+	const char		*secret;	/* empty: the default token */
 	const char		*kind, *id;	/* of the registration */
 	const char		*service;	/* empty for a node's check */
 	const char		*owner;		/* a sidecar's destination */
@@ -101,15 +101,18 @@ check_stored(struct catalogd *c, const struct credential *t, uint64_t age_ms)
 	enum acl_resource	 resource = str_empty(t->service) ? ACL_NODE :
 				    ACL_SERVICE;
 	const char		*name = str_or(t->service, c->conf.node_name);
+	const char		*secret = agent_token_of(c->agent, t->secret);
 	const struct acl	*acl;
 	enum rights_found	 found;
 	int64_t			 expires_ns;
 	char			 left[TIME_TEXT_MAX];
 
-	if (str_empty(t->secret))
+	if (str_empty(secret))
 		return;
-	found = rights_peek(c->rights, t->secret, age_ms, &acl, &expires_ns);
-	if (found == RIGHTS_ASKING)
+	found = rights_peek(c->rights, secret, age_ms, &acl, &expires_ns);
+	/* check_own() reports the end of the default token. */
+	if (found == RIGHTS_ASKING ||
+	    (found == RIGHTS_REFUSED && str_empty(t->secret)))
 		return;
 	if (found == RIGHTS_REFUSED ||
 	    !acl_allows(acl, resource, MAY_WRITE, name))
@@ -117,8 +120,8 @@ check_stored(struct catalogd *c, const struct credential *t, uint64_t age_ms)
 		    "\"%s\", but its token %s.", t->kind, t->id,
 		    acl_resource_names[resource], name, found == RIGHTS_REFUSED ?
 		    "has expired or been deleted" : "lacks that permission");
-	else if (expires_soon(expires_ns, t->source == AGENT_REMOTE ?
-	    WARN_API_NS : WARN_NS, left)) {
+	else if (!str_empty(t->secret) && expires_soon(expires_ns,
+	    t->source == AGENT_REMOTE ? WARN_API_NS : WARN_NS, left)) {
 		kind = CONDITION_SERVICE_TOKEN_EXPIRING;
 		condition_set(kind, t->owner, "The token of the %s %s expires "
 		    "in less than %s.", t->kind, t->id, left);

@@ -1,6 +1,8 @@
 /*
  * The trial of the next start; see next_start.h.
  */
+#include <sys/stat.h>
+
 #include <glob.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -269,7 +271,18 @@ input_stamp(const struct parent *p)
 	return stamp;
 }
 
-/* ---- the unit ---- */
+/* ---- the installation ---- */
+
+/* A file that has been replaced has no name left. */
+static void
+check_program(void)
+{
+	struct stat st;
+
+	if (stat("/proc/self/exe", &st) == 0 && st.st_nlink == 0)
+		condition_set(CONDITION_RESTART_NEEDED, "discod", "The program "
+		    "has been replaced or removed since the agent started.");
+}
 
 /* Returns the name of the packaged unit that runs this process, or NULL. */
 static const char *
@@ -368,6 +381,7 @@ next_start_check(struct parent *p, bool on_request)
 		f = &n->found.item[i];
 		condition_set(f->kind, f->subject, "%s", f->evidence);
 	}
+	check_program();
 	check_unit();
 }
 

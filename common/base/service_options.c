@@ -36,9 +36,8 @@ unquote(const char **rest, const char *stops)
 			quote = '\0';
 		else if (quote == '\0' && (*p == '"' || *p == '\''))
 			quote = *p;
-		else if (*p != '\\' || quote == '\'' || p[1] == '\0')
-			wb_u8(&w, (uint8_t)*p);
-		else if (*++p != '\n')
+		else if (*p != '\\' || quote == '\'' || p[1] == '\0' ||
+		    *++p != '\n')	/* A backslash escapes, or joins lines. */
 			wb_u8(&w, (uint8_t)*p);
 	*rest = p;
 	return wb_detach_str(&w);
