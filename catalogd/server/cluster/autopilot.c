@@ -27,18 +27,18 @@
 #include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/cluster/suffrage.h"
+#include "catalogd/server/cluster/virtual_enable.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
-#include "catalogd/server/rpc/virtual.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
-#include "common/privsep/condition.h"
 #include "common/base/version.h"
+#include "common/privsep/condition.h"
 
 #define ROUND_MS 1000
 #define BOOT_ROUND_MS 250

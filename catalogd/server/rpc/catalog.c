@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/cluster/virtual_enable.h"
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/history.h"
@@ -20,7 +21,6 @@
 #include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/sort_rtt.h"
-#include "catalogd/server/rpc/virtual.h"
 #include "common/codec/msgpack.h"
 #include "common/model/definition.h"
 #include "common/types/errors.h"

@@ -1,55 +1,17 @@
 /*
- * The methods that read virtual addresses, and the leader's decision to assign
- * them; see virtual.h.
+ * The methods that read virtual addresses.
  */
 #include <stdlib.h>
 
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/method.h"
-#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/core/version_gate.h"
-#include "catalogd/server/rpc/virtual.h"
 #include "catalogd/server/rpc/virtual_calls.h"
 #include "catalogd/store/store_config.h"
 #include "catalogd/store/store_virtual.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/intention.h"
-#include "common/response/consul_version.h"
 #include "common/types/virtual.h"
-
-/* ---- enabling ---- */
-
-static void
-enable_for(struct server *srv, bool in_mesh, bool transparent)
-{
-	struct wbuf entry;
-
-	if (!in_mesh || store_virtual_enabled(srv->store) ||
-	    !level_reached(srv, LEVEL_VIRTUAL, NULL) || (!transparent &&
-	    !consul_version_has(srv->agent.version, CONSUL_VIRTUAL_ADDRESSES)))
-		return;
-	wb_init(&entry, 0);
-	store_entry_virtual(&entry);
-	server_propose(srv, &entry);
-	wb_free(&entry);
-}
-
-void
-virtual_review(struct server *srv)
-{
-	enable_for(srv, store_count_mesh(srv->store) > 0,
-	    store_count_transparent(srv->store) > 0);
-}
-
-void
-virtual_claim(struct server *srv, const struct node_service *instance)
-{
-	enable_for(srv, store_mesh_name(instance) != NULL,
-	    service_is_transparent(instance));
-}
-
-/* ---- reading ---- */
 
 /* The row of a service that has left the mesh only reserves its address. */
 static bool

@@ -3,8 +3,8 @@
  * instances, and older servers cannot apply them, so they wait until a sidecar
  * is transparent or the "version" key selects them.
  */
-#ifndef CATALOGD_SERVER_RPC_VIRTUAL_H
-#define CATALOGD_SERVER_RPC_VIRTUAL_H
+#ifndef CATALOGD_SERVER_CLUSTER_VIRTUAL_ENABLE_H
+#define CATALOGD_SERVER_CLUSTER_VIRTUAL_ENABLE_H
 
 struct node_service;
 struct server;
