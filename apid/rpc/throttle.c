@@ -1,7 +1,7 @@
 /*
  * The throttle for costly calls.
  *
- * Large reads and writes each have a limit, in which owners take turns.  At most
+ * Large reads and writes each have a limit, and callers take turns.  At most
  * AT_ONCE large reads are in flight, and the next one starts only when clients
  * have read enough of the earlier responses.  Clients that do not read delay
  * each read by PATIENCE_MS at most; http/response.c disconnects them
@@ -124,7 +124,7 @@ enter(struct throttle *t, struct throttle_slot *s, struct limit *l,
 	}
 	s->throttle = t;
 	s->turn.arg = s->waiting.arg = s;
-	/* PATIENCE_MS may have passed.  After this, only the new call can fit. */
+	/* PATIENCE_MS may have passed.  Then only the new call can fit. */
 	throttle_resume(t);
 	limit_wait(l, &s->turn, owner, s->member, amount);
 	if (admit_next(t, l) != NULL)

@@ -29,7 +29,7 @@ struct throttle_slot {
 	void			*arg;
 	struct throttle		*throttle;
 	struct limit_share	 turn;		/* in the reads or the writes */
-	struct limit_share	 waiting;	/* the bytes of a queued write */
+	struct limit_share	 waiting;	/* bytes of a queued write */
 	uint64_t		 queued_ms;
 	char			 member[ASKER_NAME_MAX];
 };

@@ -262,14 +262,18 @@ limit_release(struct limit_share *s)
 	clear(s);
 }
 
+/* The names may be borrowed from the share itself. */
 static void
-assign(struct limit *l, struct limit_share *s, struct limit_share next)
+assign(struct limit *l, struct limit_share *s, const char *owner,
+    const char *member, uint64_t amount)
 {
+	struct limit_share next = describe(l, owner, member, amount);
+
 	limit_release(s);
-	next.limit = l;
-	next.arg = s->arg;
-	next.pinned = s->pinned;
-	*s = next;
+	s->limit = l;
+	s->owner = next.owner;
+	s->key = next.key;
+	s->amount = amount;
 }
 
 static void
@@ -283,7 +287,7 @@ void
 limit_hold(struct limit *l, struct limit_share *s, const char *owner,
     const char *member, uint64_t amount)
 {
-	assign(l, s, describe(l, owner, member, amount));
+	assign(l, s, owner, member, amount);
 	begin_holding(s);
 }
 
@@ -311,7 +315,7 @@ void
 limit_wait(struct limit *l, struct limit_share *s, const char *owner,
     const char *member, uint64_t amount)
 {
-	assign(l, s, describe(l, owner, member, amount));
+	assign(l, s, owner, member, amount);
 	fair_queue_add(l->queue, &s->turn, str_or(s->key, s->owner), s);
 }
 

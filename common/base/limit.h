@@ -65,7 +65,7 @@ void limit_subtract(struct limit *, const char *owner, const char *member,
 
 /* ---- shares ---- */
 
-/* Replaces what the share held, even beyond the limit.  It becomes the newest. */
+/* Replaces what the share held, even beyond the limit, as the newest share. */
 void limit_hold(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
 /* Calls limit_hold() and returns true if limit_admits() does. */
@@ -86,7 +86,7 @@ void limit_wait(struct limit *, struct limit_share *, const char *owner,
  * fits() is not NULL, it decides in place of limit_allows().
  */
 void *limit_next(struct limit *, bool (*fits)(const void *arg));
-/* Returns the arg of the waiting share after this one, or the first for NULL. */
+/* Returns the arg of the next waiting share, or of the first for NULL. */
 void *limit_waiting(const struct limit *, const struct limit_share *);
 
 /*

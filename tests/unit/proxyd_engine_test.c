@@ -370,7 +370,8 @@ START_TEST(loopback_aliases_count_as_one_address)
 		while (engine_load(w.far).conns == i)
 			run_both(&w);
 	}
-	ck_assert_uint_eq(limit_used_by(w.far->handshakes, "loopback", NULL), 4);
+	ck_assert_uint_eq(limit_used_by(w.far->handshakes, "loopback", NULL),
+	    4);
 	from = (struct sockaddr_storage){ .ss_family = AF_INET6 };
 	ck_assert_int_eq(inet_pton(AF_INET6, "::ffff:127.1.0.1",
 	    &((struct sockaddr_in6 *)&from)->sin6_addr), 1);

@@ -222,7 +222,7 @@ leaf_make_room(struct agent_api *api, uint64_t now)
 		limit_release(&l->share);
 		leaf_free(api, l);
 	}
-	TAILQ_FOREACH(l, &api->leaves->all, entry)
+	while ((l = limit_oldest(users)) != NULL)
 		limit_release(&l->share);
 	limit_free(users);
 }
