@@ -79,6 +79,14 @@ calls_before(const struct calls *calls)
 	return 0;
 }
 
+struct shared *
+calls_shared(const struct calls *calls, const uint8_t *body)
+{
+	(void)calls;
+	(void)body;
+	return NULL;
+}
+
 /* ---- a request, as http.c would make it ---- */
 
 static char *
