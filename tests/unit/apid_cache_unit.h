@@ -214,14 +214,6 @@ calls_before(const struct calls *calls)
 	return answer_before;
 }
 
-struct shared *
-calls_shared(const struct calls *calls, const uint8_t *body)
-{
-	(void)calls;
-	(void)body;
-	return NULL;
-}
-
 UNUSED size_t
 nopen(void)
 {
