@@ -135,7 +135,7 @@ store_virtual_by_address(const struct store *s, const char *address,
 {
 	struct in_addr ip;
 
-	return inet_pton(AF_INET, address, &ip) == 1 &&
+	return inet_pton(AF_INET, str_or(address, ""), &ip) == 1 &&
 	    describe(s, find_offset(s, ntohl(ip.s_addr) - VIRTUAL_BASE), found);
 }
 

@@ -143,13 +143,28 @@ envoy_warning(const struct config_entry *e)
 	return w.len > 0 ? wb_detach_str(&w) : NULL;
 }
 
+/* A transparent sidecar acts on one setting of the mesh entry. */
+static bool
+sets_only_mesh_destinations(const struct config_entry *e)
+{
+	return e->mesh_proxy.mesh_only && !e->permissive && !e->validate &&
+	    value_empty(K_ANY, NULL, &e->mesh_tls) &&
+	    value_empty(K_ANY, NULL, &e->http) &&
+	    value_empty(K_ANY, NULL, &e->peering);
+}
+
 char *
 config_entry_warning(const struct config_entry *e)
 {
 	const struct config_kind	*k = config_kind(e->kind);
 	char				*text = NULL;
 
-	if (!k->applied)
+	if (sets_only_mesh_destinations(e))
+		return NULL;
+	if (e->mesh_proxy.mesh_only)
+		text = xstrdup("disco stores this entry, but its proxy acts "
+		    "only on MeshDestinationsOnly");
+	else if (!k->applied)
 		xasprintf(&text, "disco stores %s entries, but its proxy does "
 		    "not act on them", str_or(k->name, "such"));
 	for (size_t i = 0; i < e->sources.n && text == NULL; i++)

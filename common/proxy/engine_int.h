@@ -56,11 +56,11 @@ struct engine_conn {
 	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
 	bool			 connected;	/* the current attempt is */
-	uint16_t		 source_port;	/* of net, if it is transparent */
+	uint16_t		 source_port;	/* of net, to detect a loop */
 
 	/* Redirected */
-	struct ev_timer		*wait_timer;	/* runs until it has an upstream */
-	bool			 passes;	/* to an address outside the mesh */
+	struct ev_timer		*wait_timer;	/* while it has no upstream */
+	bool			 passes;	/* it leaves the mesh */
 };
 TAILQ_HEAD(engine_conn_list, engine_conn);
 

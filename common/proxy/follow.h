@@ -34,8 +34,8 @@ enum feed_kind {
 	FEED_SERVICE,		/* the proxies and native instances of one */
 	FEED_QUERY,		/* the same of a prepared query; never blocks */
 	/* Only a transparent sidecar has these. */
-	FEED_POLICY,		/* the mesh entry, and what a service may call */
-	FEED_ADDRESS		/* the owner of a virtual address; never blocks */
+	FEED_POLICY,		/* the mesh entry, and the allowed callees */
+	FEED_ADDRESS		/* the service at an address; never blocks */
 };
 
 struct feed;

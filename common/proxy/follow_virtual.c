@@ -2,8 +2,8 @@
  * The destinations of a transparent sidecar; see follow_int.h.
  *
  * A destination is a virtual upstream.  It exists while an intention allows it
- * by name, or from its first use until it is idle.  The sidecar's size therefore
- * does not depend on that of the catalog.
+ * by name, or from its first use until it is idle.  The sidecar's size
+ * therefore does not depend on that of the catalog.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +13,11 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/follow_int.h"
 
-/* Beyond this many, the one that was used longest ago is forgotten. */
-#define DESTINATIONS_MAX	256
+/*
+ * Beyond this many, the one that was used longest ago is forgotten.  Each keeps
+ * two requests open, and by default the agent allows a token 200.
+ */
+#define DESTINATIONS_MAX	80
 /* Two responses can disagree about an address for a moment after a restore. */
 #define DISAGREE_MS		1000
 
@@ -97,11 +100,12 @@ set_service(struct follower *f, struct destination *d, const char *service)
 static void
 make_room(struct follower *f)
 {
-	struct destination *d;
+	struct destinations	*all = f->destinations;
+	struct destination	*d;
 
-	if (f->destinations->n < DESTINATIONS_MAX)
+	if (all->n < DESTINATIONS_MAX)
 		return;
-	TAILQ_FOREACH_REVERSE(d, &f->destinations->list, destination_list, entry)
+	TAILQ_FOREACH_REVERSE(d, &all->list, destination_list, entry)
 		if (!is_allowed(f, d)) {
 			forget(f, d);
 			return;

@@ -394,8 +394,8 @@ engine_outbound_start(struct engine_conn *conn,
 void
 engine_outbound(struct engine_listener *listener, int fd)
 {
-	struct engine_conn *conn = engine_outbound_accept(listener->sidecar, fd);
+	struct engine_conn *conn;
 
-	if (conn != NULL)
+	if ((conn = engine_outbound_accept(listener->sidecar, fd)) != NULL)
 		engine_outbound_start(conn, listener);
 }

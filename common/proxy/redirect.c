@@ -15,6 +15,7 @@
 
 /* So many of the newest connections are searched for a loop. */
 #define LOOP_SEARCH	64
+#define MESH_ONLY	"the mesh entry sets MeshDestinationsOnly"
 
 static void
 refuse(struct engine_conn *conn, const char *why)
@@ -170,7 +171,7 @@ engine_redirected(struct engine_sidecar *sidecar, int fd,
 		refuse(conn, "the sidecar's own connections are redirected to "
 		    "it; run it as the user that the rules exclude");
 	else if (sidecar->state.mesh_only)
-		refuse(conn, "the mesh entry sets MeshDestinationsOnly");
+		refuse(conn, MESH_ONLY);
 	else
 		pass_through(conn, &to);
 }
@@ -182,7 +183,7 @@ engine_review_redirected(struct engine_sidecar *sidecar)
 
 	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
 		if (conn->passes && sidecar->state.mesh_only)
-			refuse(conn, "the mesh entry sets MeshDestinationsOnly");
+			refuse(conn, MESH_ONLY);
 		else if (conn->wait_timer == NULL)
 			continue;
 		else if (has_upstream(&sidecar->state, conn->listen))

@@ -22,8 +22,8 @@ bool service_drop_virtual_tag(struct node_service *);
 
 /*
  * A request has one of Service, Address and Source.  Source selects the
- * services that an intention allows it to call by name.  Caller, beside Address,
- * reports that this service has connected to the address.
+ * services that an intention allows it to call by name.  Caller, beside
+ * Address, reports that this service has connected to the address.
  */
 #define VIRTUAL_REQUEST(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\

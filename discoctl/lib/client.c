@@ -22,6 +22,7 @@
 /* What goes out as the body, and where what comes is put. */
 struct transfer {
 	CURL		*curl;
+	const struct target *target;
 	const char	*body;		/* NULL: none, or the file */
 	size_t		 len;		/* of the body */
 	bool		 may_miss;	/* 404 is an answer */
@@ -70,7 +71,8 @@ on_progress(void *arg, curl_off_t to_receive, curl_off_t received,
 		progress_bytes((uint64_t)received, (uint64_t)to_receive);
 	else
 		progress_tick();
-	return 0;
+	return t->target->abandoned != NULL &&
+	    t->target->abandoned(t->target->arg);
 }
 
 /* What the line of a header has after this name, without the spaces; or NULL. */
@@ -205,6 +207,7 @@ send_to(struct transfer *t, const struct target *target, const char *addr,
 	struct curl_slist	*instead;
 	CURLcode		 rc;
 
+	t->target = target;
 	curl_easy_reset(curl);
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	instead = https_setup(curl, target, url);

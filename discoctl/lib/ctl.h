@@ -46,6 +46,9 @@ struct target {
 	/* files, for HTTPS */
 	const char	*ca_file, *ca_path, *client_cert, *client_key;
 	const char	*server_name;
+	/* Optional.  A request ends within a second once this returns true. */
+	bool		(*abandoned)(void *arg);
+	void		*arg;
 };
 
 /* Which requests go to the agent's Unix socket: see socket.h. */

@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -29,24 +30,37 @@ struct proxy {
 	struct sidecar		 settings;
 	struct followers	*followers;
 	struct follower		*follower;
+	int64_t			 outbound_port;	/* the last one that was set */
 	bool			 for_envoy;	/* until it is registered */
 };
 
 /* ---- the follower's requests ---- */
 
 struct fetch {
-	struct feed		*feed;		/* NULL: it was cancelled */
+	struct feed		*feed;
+	atomic_bool		 cancelled;	/* its thread reads this */
 	struct feed_request	 request;
 	char			*name, *datacenter, *caller;	/* its own */
 	struct upstream_target	 target;	/* has only its filter */
 	struct mesh_result	 result;
 };
 
+static bool
+is_cancelled(void *arg)
+{
+	struct fetch *f = arg;
+
+	return atomic_load(&f->cancelled);
+}
+
+/* A cancelled request must not keep its thread and connection for minutes. */
 static void
 fetch_work(struct ctl *c, void *arg)
 {
 	struct fetch *f = arg;
 
+	c->target.abandoned = is_cancelled;
+	c->target.arg = f;
 	mesh_read(c, &f->request, &f->result);
 }
 
@@ -77,7 +91,7 @@ fetch_done(void *arg)
 {
 	struct fetch *f = arg;
 
-	if (f->feed != NULL)
+	if (!is_cancelled(f))
 		deliver(f->feed, f->request.kind, &f->result);
 	mesh_result_clear(&f->result);
 	free(f->name);
@@ -112,7 +126,7 @@ on_cancel(void *request)
 {
 	struct fetch *f = request;
 
-	f->feed = NULL;
+	atomic_store(&f->cancelled, true);
 }
 
 /* ---- the engine ---- */
@@ -172,6 +186,27 @@ refuse_envoy_needs(struct proxy *p, const struct node_service *service)
 	_exit(1);
 }
 
+/*
+ * An agent that has restarted reports a registration without its central
+ * defaults at first.  The packet filter still redirects, so a mode or port that
+ * is not set stays as it was.
+ */
+static void
+describe_transparent(struct proxy *p, const struct node_service *given,
+    bool was_transparent, struct strs *problems)
+{
+	struct node_service	 service = *given;	/* borrowed */
+	struct transparent_proxy *own = &service.proxy.transparent_proxy;
+	char			 transparent[] = "transparent";
+
+	if (was_transparent && str_empty(service.proxy.mode))
+		service.proxy.mode = transparent;
+	if (own->outbound_listener_port == 0)
+		own->outbound_listener_port = p->outbound_port;
+	p->outbound_port = own->outbound_listener_port;
+	sidecar_describe_transparent(&service, &p->settings, problems);
+}
+
 /* Applies a registration.  NULL means that it was removed. */
 static void
 on_registration(const struct node_service *service, void *arg)
@@ -186,7 +221,8 @@ on_registration(const struct node_service *service, void *arg)
 	memset(&p->settings, 0, sizeof(p->settings));
 	if (service != NULL) {
 		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
-		sidecar_describe_transparent(service, &p->settings, &problems);
+		describe_transparent(p, service, old.outbound != NULL,
+		    &problems);
 	} else {
 		follower_free(p->follower);
 		p->follower = NULL;

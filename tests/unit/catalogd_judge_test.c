@@ -30,6 +30,7 @@
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"
+#include "common/types/virtual.h"
 #include "common/types/msg.h"
 #include "common/types/kv_session.h"
 #include "common/base/duration.h"
@@ -42,7 +43,6 @@ static const struct known {
 #define BY_STORE(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { name, request },
 #include "common/privsep/method.def"
-#include "common/types/virtual.h"
 };
 
 /* It has a macro of the same name as method.def. */

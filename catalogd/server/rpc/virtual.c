@@ -91,7 +91,7 @@ virtual_addresses_read(struct server *srv, const void *req,
 
 	if (!str_empty(q->service) ?
 	    find_current(srv->store, q->service, &found) :
-	    store_virtual_by_address(srv->store, str_or(q->address, ""), &found))
+	    store_virtual_by_address(srv->store, q->address, &found))
 		add_address(&found, r, &a.addresses);
 	if (!str_empty(q->caller) && a.addresses.n > 0 &&
 	    store_service_in_mesh(srv->store, q->caller))
