@@ -87,6 +87,16 @@ calls_shared(const struct calls *calls, const uint8_t *body)
 	return NULL;
 }
 
+/* The request has no connection that the HTTP library could describe. */
+const union MHD_ConnectionInfo *
+MHD_get_connection_info(struct MHD_Connection *conn,
+    enum MHD_ConnectionInfoType type, ...)
+{
+	(void)conn;
+	(void)type;
+	return NULL;
+}
+
 /* ---- a request, as http.c would make it ---- */
 
 static char *
