@@ -245,7 +245,9 @@ START_TEST(next_version_of_a_service_needs_no_worker)
 		(void)snprintf(id, sizeof(id), "%05zu", i);
 		put_service(&w, "n1", id, "web", "old");
 	}
+	visits = store_count_visits(w.srv->store);
 	service_nodes(&w, "web", &list);
+	ck_assert_uint_lt(store_count_visits(w.srv->store) - visits, KEYS / 2);
 	schema_clear(&indexed_check_service_nodes_schema, &list);
 	put_service(&w, "n1", id, "web", "new");
 	visits = store_count_visits(w.srv->store);
