@@ -52,14 +52,18 @@ poll_address(struct parent *p, const struct iface_vec *ifaces,
 {
 	struct address_move	*m = &p->address_watch->move[which];
 	struct config		 fresh;
-	const char		*to;
+	const char		*to, *bind = p->cfg.agent.bind_addr;
 	char			*from;
+	bool			 lost, provisional;
 
 	from = xstrdup(config_own_address(&p->cfg, which));
-	if (address_move_is_lost(m, ifaces, from)) {
+	lost = address_move_is_lost(m, ifaces, from);
+	provisional = address_is_provisional(ifaces, from, bind);
+	if (lost || provisional) {
 		to = config_addresses_now(&p->cfg, ifaces, &fresh, NULL) ?
 		    config_own_address(&fresh, which) : NULL;
-		if (address_move_is_due(m, ifaces, from, to) &&
+		if (((provisional && address_is_better(ifaces, to, bind)) ||
+		    (lost && address_move_is_due(m, ifaces, from, to))) &&
 		    p->phase == SUITE_RUNNING)
 			move_agent(p, &fresh, from, to);
 		config_clear(&fresh);

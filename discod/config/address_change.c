@@ -74,6 +74,29 @@ replace(char **ip, const char *fresh, const char *from, const char *to)
 		str_set(ip, to);
 }
 
+/* A move to another family also replaces tags such as lan_ipv6. */
+static void
+move_tags(struct strmap *tags, const struct strmap *fresh, const char *from,
+    const char *to)
+{
+	struct strmap	 moved = { 0 };
+	const char	*key, *ip;
+
+	for (size_t i = 0; i < tags->n; i++) {
+		key = tags->item[i].key;
+		ip = strmap_get(fresh, key);
+		if (strcmp(str_or(tags->item[i].val, ""), from) != 0 ||
+		    (ip != NULL && strcmp(ip, to) != 0))
+			strmap_put(&moved, key, tags->item[i].val);
+	}
+	for (size_t i = 0; i < fresh->n; i++)
+		if (strcmp(str_or(fresh->item[i].val, ""), to) == 0 &&
+		    strmap_get(&moved, fresh->item[i].key) == NULL)
+			strmap_put(&moved, fresh->item[i].key, to);
+	strmap_clear(tags);
+	*tags = moved;
+}
+
 bool
 config_listens_on(const struct listen_vec *v, enum socket_kind kind,
     const char *ip)
@@ -93,16 +116,12 @@ config_move_address(struct config *c, const struct config *fresh,
 {
 	struct conf_agent	*a = &c->agent;
 	const struct conf_agent	*now = &fresh->agent;
-	struct strmap		*tags = &a->tagged_addresses;
 	struct listen_addr	*l;
-	size_t			 i;
 
 	replace(&a->bind_addr, now->bind_addr, from, to);
 	replace(&a->advertise_addr, now->advertise_addr, from, to);
 	replace(&a->advertise_addr_wan, now->advertise_addr_wan, from, to);
-	for (i = 0; i < tags->n; i++)
-		replace(&tags->item[i].val, strmap_get(&now->tagged_addresses,
-		    tags->item[i].key), from, to);
+	move_tags(&a->tagged_addresses, &now->tagged_addresses, from, to);
 	for (l = c->listen.item; l < c->listen.item + c->listen.n; l++)
 		if (config_listens_on(&fresh->listen, l->kind, to))
 			replace(&l->ip, to, from, to);

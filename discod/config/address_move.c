@@ -42,6 +42,49 @@ is_local_only(const char *ip)
 	return local;
 }
 
+static bool
+is_ipv6(const char *ip)
+{
+	return strchr(ip, ':') != NULL;
+}
+
+static bool
+has_default_route(const struct iface *on)
+{
+	return on->gateway || (on->flags & IFACE_DIRECT_ROUTE) != 0;
+}
+
+static bool
+is_container_bridge(const struct iface *on)
+{
+	static const char *const names[] = {
+		"cni0", "docker0", "lxcbr0", "lxdbr0", "nomad", "podman0",
+		"virbr0"
+	};
+
+	for (size_t i = 0; on != NULL && i < NELEM(names); i++)
+		if (strcmp(on->name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+bool
+address_is_provisional(const struct iface_vec *ifaces, const char *ip,
+    const char *bind)
+{
+	return is_local_only(ip) || (is_ipv6(ip) && !is_ipv6(bind)) ||
+	    is_container_bridge(find_address(ifaces, ip));
+}
+
+bool
+address_is_better(const struct iface_vec *ifaces, const char *ip,
+    const char *bind)
+{
+	return find_address(ifaces, ip) != NULL &&
+	    is_ipv6(ip) == is_ipv6(bind) &&
+	    !address_is_provisional(ifaces, ip, bind);
+}
+
 bool
 address_move_is_lost(struct address_move *m, const struct iface_vec *ifaces,
     const char *ip)
@@ -67,8 +110,8 @@ address_move_is_due(struct address_move *m, const struct iface_vec *ifaces,
 	bool			 same_iface;
 
 	same_iface = on != NULL && strcmp(on->name, m->iface) == 0;
-	if (on == NULL || (!same_iface && !on->gateway) || is_local_only(to) ||
-	    (strchr(from, ':') == NULL) != (strchr(to, ':') == NULL)) {
+	if (on == NULL || (!same_iface && !has_default_route(on)) ||
+	    is_local_only(to) || is_ipv6(from) != is_ipv6(to)) {
 		m->polls = 0;
 		return false;
 	}

@@ -31,6 +31,19 @@ bool address_move_is_lost(struct address_move *, const struct iface_vec *,
 bool address_move_is_due(struct address_move *, const struct iface_vec *,
     const char *from, const char *to);
 
+/*
+ * Returns true for an address that a host has before its network is up, and at
+ * which other hosts usually cannot reach an agent that listens on bind: a
+ * loopback or link-local address, that of a container bridge, or an IPv6 address
+ * while it listens on IPv4.
+ */
+bool address_is_provisional(const struct iface_vec *, const char *ip,
+    const char *bind);
+
+/* Returns true if the agent should leave a provisional address for this one. */
+bool address_is_better(const struct iface_vec *, const char *ip,
+    const char *bind);
+
 void address_move_clear(struct address_move *);
 
 #endif

@@ -1,24 +1,19 @@
 /*
  * Configuration: command line and files read, merged, checked and taken apart
- * for each child.  Here is what touches the world outside: files, host name,
- * interfaces, the node's id.  The rest is pure (discod/config/config_int.h).
+ * for each child.  Here is what touches the world outside: files, host name
+ * and the node's id.  The rest is pure (discod/config/config_int.h).
  */
 #include <sys/stat.h>
-#include <netinet/in.h>
 #include <bsd/string.h>
 #include <ctype.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <limits.h>
-#include <net/if.h>
-#include <net/route.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/addr.h"
 #include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/stamp.h"
@@ -35,128 +30,10 @@
 
 #define NODE_ID_FILE	"node-id"
 #define TEMP_NAME_MAX	128
-#define ROUTES_MAX	(1u << 20)
 #define INTRO_TOKEN	"CONSUL_INTRO_TOKEN"
 #define NODE_ID_MAX	256	/* 36 and a newline; room to see it is wrong */
 
 /* ---- outside ---- */
-
-/* Does a line of the kernel's tables of routes lead everywhere, through whom? */
-static bool
-is_default4(const char *line, char name[IF_NAMESIZE])
-{
-	unsigned flags;
-
-	return sscanf(line, "%15s 00000000 %*s %x", name, &flags) == 2 &&
-	    (flags & RTF_GATEWAY) != 0;
-}
-
-static bool
-is_default6(const char *line, char name[IF_NAMESIZE])
-{
-	unsigned flags;
-
-	return sscanf(line, "00000000000000000000000000000000 00 %*s %*s %*s "
-	    "%*s %*s %*s %x %15s", &flags, name) == 2 &&
-	    (flags & RTF_GATEWAY) != 0;
-}
-
-/*
- * The interface of the default route, of IPv4 or else of IPv6: the first line,
- * for the tables are in order of metrics.
- */
-static void
-default_route(char name[IF_NAMESIZE])
-{
-	static const struct {
-		const char *path;
-		bool (*is)(const char *, char *);
-	} tables[] = {
-		{ "/proc/net/route", is_default4 },
-		{ "/proc/net/ipv6_route", is_default6 }
-	};
-	char *text, *line, *rest;
-	size_t i, len;
-
-	for (i = 0; i < NELEM(tables); i++) {
-		text = rest = file_read(tables[i].path, ROUTES_MAX, &len);
-		while ((line = strsep(&rest, "\n")) != NULL)
-			if (tables[i].is(line, name)) {
-				free(text);
-				return;
-			}
-		free(text);
-	}
-	*name = '\0';
-}
-
-/* The length of its network: how many bits of the mask are set. */
-static unsigned
-mask_bits(const struct sockaddr *mask)
-{
-	const uint8_t *p;
-	size_t i, n;
-	unsigned bits = 0;
-
-	if (mask == NULL)
-		return 0;
-	if (mask->sa_family == AF_INET6) {
-		p = ((const struct sockaddr_in6 *)mask)->sin6_addr.s6_addr;
-		n = 16;
-	} else {
-		p = (const uint8_t *)
-		    &((const struct sockaddr_in *)mask)->sin_addr;
-		n = 4;
-	}
-	for (i = 0; i < n; i++)
-		bits += (unsigned)__builtin_popcount(p[i]);
-	return bits;
-}
-
-void
-config_ifaces_read(struct iface_vec *v)
-{
-	char gateway[IF_NAMESIZE];
-	struct ifaddrs *list, *a;
-	struct sockaddr_storage ss;
-	struct iface *i;
-	char ip[ADDR_TEXT_MAX];
-
-	if (getifaddrs(&list) == -1)
-		return;		/* then nothing is found, and that is said */
-	default_route(gateway);
-	for (a = list; a != NULL; a = a->ifa_next) {
-		if (a->ifa_addr == NULL)
-			continue;
-		memset(&ss, 0, sizeof(ss));
-		if (a->ifa_addr->sa_family == AF_INET)
-			memcpy(&ss, a->ifa_addr, sizeof(struct sockaddr_in));
-		else if (a->ifa_addr->sa_family == AF_INET6)
-			memcpy(&ss, a->ifa_addr, sizeof(struct sockaddr_in6));
-		else
-			continue;
-		i = VEC_ADD(v);
-		i->name = xstrdup(a->ifa_name);
-		i->ip = xstrdup(addr_ip(&ss, ip, sizeof(ip)));
-		i->bits = mask_bits(a->ifa_netmask);
-		i->flags = a->ifa_flags;
-		i->gateway = strcmp(i->name, gateway) == 0;
-	}
-	freeifaddrs(list);
-}
-
-void
-config_ifaces_clear(struct iface_vec *v)
-{
-	size_t i;
-
-	for (i = 0; i < v->n; i++) {
-		free(v->item[i].name);
-		free(v->item[i].ip);
-	}
-	free(v->item);
-	memset(v, 0, sizeof(*v));
-}
 
 int
 path_make(const char *path, mode_t mode)

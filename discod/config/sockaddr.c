@@ -331,7 +331,10 @@ template_own_ip(const struct iface_vec *ifs, bool v6, char **several)
 	}
 	if (v.n == 1 || (v.n > 1 && v.item[0].on->gateway))
 		ip = v.item[0].on->ip;
-	else if (v.n > 1) {
+	for (i = 0; ip == NULL && i < v.n; i++)
+		if ((v.item[i].on->flags & IFACE_DIRECT_ROUTE) != 0)
+			ip = v.item[i].on->ip;
+	if (ip == NULL && v.n > 1) {
 		addrs_describe(&s, &v, "address", ", ");
 		*several = v.text;
 		v.text = NULL;

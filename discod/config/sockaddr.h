@@ -12,6 +12,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* Beside the flags IFF_*: a default route without a gateway leads through it. */
+#define IFACE_DIRECT_ROUTE	(1u << 31)
+
 /* An address of this host, and what its interface is like. */
 struct iface {
 	char		*name;		/* "eth0" */
@@ -31,7 +34,8 @@ char *template_expand(const char *text, const struct iface_vec *, char **why);
 /*
  * The one address that this host can be meant by: a private one, or with v6 a
  * public or else a unique local one, of an interface that is up; that of the
- * default route before others.  A host that has nothing else is its loopback.
+ * default route before others.  A default route without a gateway decides only
+ * if nothing else does.  A host that has nothing else is its loopback.
  * NULL: *several lists the candidates, or is NULL if there are none.
  */
 const char *template_own_ip(const struct iface_vec *, bool v6, char **several);

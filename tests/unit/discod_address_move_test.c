@@ -87,7 +87,30 @@ START_TEST(the_count_begins_again_when_the_address_returns)
 }
 END_TEST
 
+START_TEST(only_a_usable_address_replaces_a_provisional_one)
+{
+	static char		docker0[] = "docker0", bridge[] = "172.17.0.1";
+	static char		global[] = "2a00::2", link[] = "169.254.0.9";
+	struct iface		list[] = {
+		{ .name = eth0, .ip = old }, { .name = eth0, .ip = global },
+		{ .name = eth0, .ip = link }, { .name = docker0, .ip = bridge }
+	};
+	struct iface_vec	all = { list, 4, true };
+
+	for (size_t i = 0; i < all.n; i++) {
+		ck_assert(address_is_provisional(&all, list[i].ip, "0.0.0.0") ==
+		    (i != 0));
+		ck_assert(address_is_better(&all, list[i].ip, "0.0.0.0") ==
+		    (i == 0));
+		ck_assert(address_is_better(&all, list[i].ip, "::") ==
+		    (i == 1));
+	}
+	ck_assert(!address_is_better(&all, NULL, "0.0.0.0"));
+}
+END_TEST
+
 UNIT_MAIN("discod_address_move",
+    only_a_usable_address_replaces_a_provisional_one,
     a_new_address_of_the_interface_is_taken_soon,
     a_second_address_or_a_new_default_route_is_taken_late,
     a_bridge_a_local_address_or_another_family_is_never_taken,
