@@ -9,6 +9,7 @@
 #include "common/base/util.h"
 #include "discoctl/commands.h"
 #include "discoctl/complete.h"
+#include "discoctl/complete_names.h"
 #include "discoctl/lib/ctl.h"
 
 /* The next word of each command that goes on as the words so far do. */
@@ -24,16 +25,104 @@ next_words(const struct strs *words, const char *start)
 	strs_clear(&next);
 }
 
-/* The command itself knows its options: options() prints them. */
-static void
-its_options(const char *prog, const struct strs *words, const char *start)
+/* The words after a command's name. */
+struct line {
+	struct ctl	  ctl;		/* It must be the first member. */
+	char		**words;
+	size_t		  nwords;
+	const char	 *start;	/* of the word at the cursor */
+};
+
+/* Returns the option of a word such as "-name" or "--name=value", or NULL. */
+static const struct opt *
+find_option(const struct opt *opts, size_t n, const char *word)
 {
-	struct ctl	 c = { .prog = prog, .complete = start };
+	size_t	len;
+
+	word += word[1] == '-' ? 2 : 1;
+	len = strcspn(word, "=");
+	for (size_t i = 0; i < n; i++)
+		if (strncmp(opts[i].name, word, len) == 0 &&
+		    opts[i].name[len] == '\0')
+			return &opts[i];
+	return NULL;
+}
+
+/* Options such as -http-addr and -token decide where the names come from. */
+static void
+apply_option(const struct opt *o, const char *value)
+{
+	if (o != NULL && !str_empty(value) &&
+	    (o->kind == OPT_STR || o->kind == OPT_SECRET))
+		*(const char **)o->value = value;
+}
+
+/*
+ * Applies the options before the cursor, and counts the arguments.  Returns the
+ * option whose value is at the cursor, or NULL.
+ */
+static const struct opt *
+read_words(const struct line *l, const struct opt *opts, size_t n,
+    size_t *nargs)
+{
+	const struct opt	*open = NULL, *o;
+	const char		*word, *equals;
+
+	for (size_t i = 0; i < n; i++)
+		if (opts[i].env != NULL)
+			apply_option(&opts[i], getenv(opts[i].env));
+	for (size_t i = 0; i < l->nwords; i++) {
+		word = l->words[i];
+		if (open != NULL) {
+			apply_option(open, word);
+			open = NULL;
+		} else if (*word != '-')
+			(*nargs)++;
+		else if ((o = find_option(opts, n, word)) == NULL)
+			continue;
+		else if ((equals = strchr(word, '=')) != NULL)
+			apply_option(o, equals + 1);
+		else if (o->kind != OPT_FLAG && o->kind != OPT_TRUTH)
+			open = o;
+	}
+	return open;
+}
+
+static void
+on_options(struct ctl *c, const struct opt *opts, size_t n)
+{
+	const struct line	*l = (const struct line *)(void *)c;
+	const char		*start = l->start, *equals = strchr(start, '=');
+	size_t			 nargs = 0;
+	const struct opt	*open = read_words(l, opts, n, &nargs);
+
+	if (*start != '-' && open != NULL)
+		complete_option_value(c, open->name, start);
+	else if (*start != '-')
+		complete_argument(c, nargs, start);
+	else if (equals == NULL) {
+		start += start[1] == '-' ? 2 : 1;
+		for (size_t i = 0; i < n; i++)
+			if (strncmp(opts[i].name, start, strlen(start)) == 0)
+				printf("-%s\n", opts[i].name);
+	} else if ((open = find_option(opts, n, start)) != NULL)
+		complete_option_value(c, open->name, equals + 1);
+}
+
+/* The command itself knows its options, and passes them to on_options(). */
+static void
+complete_command(const char *prog, const struct strs *words, const char *start)
+{
+	struct line	 l = { .ctl = { .prog = prog, .complete = on_options },
+			    .start = start };
 	int		 n;
 
-	c.cmd = command_find((int)words->n, words->item, &n);
-	if (c.cmd != NULL && !(c.cmd->flags & CMD_EXEC))
-		(void)c.cmd->run(&c, 0, NULL);
+	l.ctl.cmd = command_find((int)words->n, words->item, &n);
+	if (l.ctl.cmd == NULL || (l.ctl.cmd->flags & CMD_EXEC) != 0)
+		return;
+	l.words = words->item + n;
+	l.nwords = words->n - (size_t)n;
+	(void)l.ctl.cmd->run(&l.ctl, 0, NULL);
 }
 
 bool
@@ -60,10 +149,10 @@ complete_line(const char *prog)
 			strs_add(&words, word);
 	}
 	start = last == NULL ? "" : last;
-	if (*start == '-')
-		its_options(prog, &words, start);
-	else
+	if (*start != '-')
 		next_words(&words, start);
+	if (*start == '-' || !help)
+		complete_command(prog, &words, start);
 	if (words.n == 0 && !help && strncmp("help", start, strlen(start)) == 0)
 		printf("help\n");
 	strs_clear(&words);

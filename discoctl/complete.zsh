@@ -7,6 +7,7 @@ local -a candidates
 
 candidates=(${(f)"$(COMP_LINE=$line $words[1] 2>/dev/null)"})
 if (( $#candidates )); then
+	compset -P 1 '-*='
 	compadd -a candidates
 else
 	compset -P '(-*=|@)'

@@ -63,7 +63,9 @@ struct ctl {
 	const char		*prog;		/* "discoctl" or "consul" */
 	const struct command	*cmd;
 	struct target		 target;
-	const char		*complete;	/* list options that begin so */
+	/* If set, options() passes the options to it, and ends the command. */
+	void			(*complete)(struct ctl *, const struct opt *,
+				    size_t);
 	const char		*format;	/* of tables: NULL, pretty, json */
 	const char		*lookalike;	/* see options_hint() */
 	struct strs		 hidden;	/* see hide() */

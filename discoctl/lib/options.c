@@ -182,17 +182,6 @@ set_value(const struct opt *o, const char *value)
 	return true;
 }
 
-static void
-list_options(const struct opt *opts, size_t n, const char *start)
-{
-	size_t	i;
-
-	start += start[1] == '-' ? 2 : 1;
-	for (i = 0; i < n; i++)
-		if (strncmp(opts[i].name, start, strlen(start)) == 0)
-			printf("-%s\n", opts[i].name);
-}
-
 const char *
 hide(struct ctl *c, char *arg)
 {
@@ -335,7 +324,7 @@ parse_leading(struct parser *p, struct ctl *c, const struct opt *own, int argc,
 	    .status = status };
 	p->nopts = all_options(c, own, p->opts);
 	if (c->complete != NULL) {
-		list_options(p->opts, p->nopts, c->complete);
+		c->complete(c, p->opts, p->nopts);
 		*status = 0;
 		return false;
 	}
