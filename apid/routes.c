@@ -84,6 +84,7 @@ static const struct route routes[] = {
 	{ "/v1/disco/dns/log", M_PUT, JUDGED, ep_disco_dns_log, NULL },
 	{ "/v1/disco/checks", M_GET, JUDGED, ep_disco_checks, NULL },
 	{ "/v1/disco/checks/", M_GET, JUDGED, ep_disco_checks, NULL },
+	{ "/v1/disco/services", M_GET, JUDGED, ep_disco_services, NULL },
 	{ "/v1/disco/sidecars", M_GET, JUDGED, ep_disco_sidecars, NULL },
 	{ "/v1/disco/degraded", M_GET | R_ALIASED, JUDGED, ep_disco_alone,
 	    "/v1/disco/alone" },

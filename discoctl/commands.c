@@ -127,6 +127,14 @@ const struct command commands[] = {
 	  "safely.",
 	  "discoctl cluster join /root/ticket\n",
 	  cmd_cluster_join },
+	{ "cluster rename", TASK_SECURE, 0,
+	  "[options] NAME [FILE]",
+	  "Give this member of a secure cluster another name",
+	  "Restarts the agent under the new name, and removes the old name "
+	  "from the catalog. The node keeps its services. A client needs a "
+	  "ticket, from FILE or standard input. Run it as root.",
+	  "discoctl cluster rename db1\n",
+	  cmd_cluster_rename },
 	{ "secure", TASK_SECURE, CMD_HTTP | CMD_TABLE,
 	  "[options]",
 	  "Turn on encryption and access control",
@@ -369,6 +377,21 @@ const struct command commands[] = {
 	  "discoctl services install -port=8080 -token-file=web.token web\n"
 	  "discoctl services install -port=8080 -upstream=api:9191 web\n",
 	  cmd_services_install },
+	{ "services uninstall", TASK_SERVICES, CMD_ONCE,
+	  "[options] SERVICE",
+	  "Remove a service from this host's configuration",
+	  "Deletes the file that \"discoctl services install\" wrote, reloads "
+	  "the agent, and waits until the service has left the catalog. Run it "
+	  "as root.",
+	  "discoctl services uninstall web\n",
+	  cmd_services_uninstall },
+	{ "services list", TASK_SERVICES, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "Show this agent's services and where they are defined",
+	  "Lists each service of this agent with the file that defines it, or "
+	  "notes that it came through the API or from a container.",
+	  "discoctl services list\n",
+	  cmd_services_list },
 	{ "services deregister", TASK_SERVICES, CMD_HTTP | CMD_DC | CMD_NS,
 	  "[options] [FILE...]",
 	  "Remove services from this agent",

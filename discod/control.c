@@ -87,7 +87,8 @@ reply_failure(int fd, char *text)
 static bool
 is_membership(const struct control_request *q)
 {
-	return q->action == CONTROL_CREATE || q->action == CONTROL_JOIN;
+	return q->action == CONTROL_CREATE || q->action == CONTROL_JOIN ||
+	    q->action == CONTROL_RENAME;
 }
 
 /* ---- at the start ---- */
@@ -95,6 +96,8 @@ is_membership(const struct control_request *q)
 static const char *
 step_text(const struct control_request *q)
 {
+	if (q->action == CONTROL_RENAME)
+		return "Getting the credentials for the new name";
 	if (q->action == CONTROL_JOIN)
 		return "Enrolling with the servers";
 	return str_empty(q->backup) ? "Creating the keys and the CA" :
@@ -113,6 +116,7 @@ change_membership(struct parent *p, int fd, const struct control_request *q)
 	    state == MEMBERSHIP_REACHED)
 		return error;
 	reply(fd, CONTROL_STEP, step_text(q));
+	membership_name_node(&p->cfg, q);
 	str_set(&p->cfg.ticket, q->ticket);
 	if (!str_empty(q->backup))
 		str_set(&p->cfg.restore, q->backup);
@@ -121,6 +125,8 @@ change_membership(struct parent *p, int fd, const struct control_request *q)
 	if ((error = membership_apply(&pv, q, &c->change)) != NULL)
 		return error;
 	c->changed = true;
+	if (q->action == CONTROL_RENAME)
+		return NULL;
 	c->backup = xstrdup(p->cfg.restore);
 	reply_notice(fd, membership_mark(&p->cfg, &c->change));
 	if (c->change.was_member && c->change.moved_to != NULL) {
@@ -213,8 +219,12 @@ check_configuration(const struct parent *p)
 	struct config fresh;
 	char error[4096];
 
-	if (p->cfg.data_dir == NULL || p->cfg.run_temporary)
-		return xstrdup("the agent needs a -data-dir and a -run-dir");
+	if (p->cfg.data_dir == NULL)
+		return xstrdup("the agent needs a -data-dir");
+	if (p->cfg.run_temporary)
+		return xstrdup("the agent's run directory is temporary; add "
+		    "disco { run_dir = \"" CONTROL_RUN_DIR "\" } to its "
+		    "configuration, and restart it");
 	if (config_reload(&p->cfg, &fresh, error, sizeof(error)) != CONFIG_RUN)
 		return xstrdup(error);
 	config_clear(&fresh);
@@ -239,7 +249,7 @@ examine(struct parent *p, int fd, const struct control_request *q,
 		    "replace their data, run \"discoctl snapshot restore\"");
 	c->backup_ignored = false;
 	*restart = state != MEMBERSHIP_REACHED || !p->cfg.secured;
-	if (error == NULL && !*restart)
+	if (error == NULL && !*restart && q->action != CONTROL_RENAME)
 		reply_notice(fd, membership_mark(&identity, NULL));
 	config_clear(&identity);
 	return error;
@@ -265,26 +275,29 @@ serve_while_up(struct parent *p, int fd, const struct control_request *q)
 		reply(fd, CONTROL_DONE, NULL);
 }
 
-bool
+enum control_next
 control_poll(struct parent *p)
 {
 	struct control_request q;
-	bool awaits_log;
+	bool awaits_log, renames;
 	int fd;
 
 	if (p->phase != SUITE_RUNNING)
-		return false;
+		return CONTROL_GO_ON;
 	/* A restore that was deferred takes place after the agent is up. */
 	awaits_log = p->control->changed && p->cfg.agent.server &&
 	    !standby_has_log(p);
 	finish_restore(p);
 	if ((fd = take_request(p->cfg.run_dir, LOOP_TIMEOUT_S, &q)) == -1)
-		return false;
+		return CONTROL_GO_ON;
 	if (q.action != CONTROL_CREATE || !awaits_log)
 		serve_while_up(p, fd, &q);
+	renames = q.action == CONTROL_RENAME;
 	schema_clear(&control_request_schema, &q);
 	close(fd);
-	return p->restart;
+	if (!p->restart)
+		return CONTROL_GO_ON;
+	return renames ? CONTROL_LEAVE : CONTROL_STOP;
 }
 
 /* ---- at the end ---- */

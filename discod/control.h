@@ -24,8 +24,9 @@ void control_configure(struct parent *);
 /* Makes the change final.  Call it when the agent is up. */
 void control_commit(struct parent *);
 
-/* Handles CONTROL_SIGNAL.  Returns true if the agent must stop and restart. */
-bool control_poll(struct parent *);
+/* Handles CONTROL_SIGNAL.  Returns how the agent must end for a restart. */
+enum control_next { CONTROL_GO_ON, CONTROL_STOP, CONTROL_LEAVE };
+enum control_next control_poll(struct parent *);
 
 /* Handles a start that has failed.  It sets p->restart if that is due. */
 void control_note_failure(struct parent *);

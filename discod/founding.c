@@ -36,6 +36,13 @@ has_new_keys(const struct parent *p)
 	return found;
 }
 
+/* Returns true if the keys came from the primary datacenter. */
+static bool
+is_secondary(const struct parent *p)
+{
+	return p->cfg.catalog.secure.join_wan.n > 0;
+}
+
 void
 founding_configure(struct parent *p)
 {
@@ -89,7 +96,7 @@ founding_restore(struct parent *p)
 void
 founding_commit(struct parent *p)
 {
-	if (p->cfg.gossip.new_keys)
+	if (p->cfg.gossip.new_keys && !is_secondary(p))
 		log_warnx("created a new, empty cluster with a new CA; if this "
 		    "server belonged to a cluster before, restart it with a "
 		    "server ticket from that cluster");
@@ -107,7 +114,8 @@ founding_abort(struct parent *p)
 	char	*dir;
 	size_t	 i;
 
-	if (!has_new_keys(p) || standby_has_log(p))
+	/* The ticket for a secondary's keys has been used. */
+	if (!has_new_keys(p) || standby_has_log(p) || is_secondary(p))
 		return;
 	for (i = 0; i < NELEM(names); i++)
 		remove_file(p, names[i]);

@@ -183,7 +183,9 @@ suite_leave(struct parent *p)
 	else if (p->phase != SUITE_RUNNING)
 		return -1;
 	log_info("leaving the cluster");
-	notify(p->notify_path, "STOPPING=1\nSTATUS=leaving the cluster");
+	if (!p->restart)
+		notify(p->notify_path,
+		    "STOPPING=1\nSTATUS=leaving the cluster");
 	p->phase = SUITE_LEAVING;
 	p->leave_step = 0;
 	leave_next(p);
@@ -269,6 +271,17 @@ reap(struct parent *p)
 }
 
 static void
+serve_control(struct parent *p)
+{
+	const enum control_next	next = control_poll(p);
+
+	if (next == CONTROL_LEAVE)
+		(void)suite_leave(p);
+	else if (next == CONTROL_STOP)
+		suite_stop(p, 2);
+}
+
+static void
 on_signal(int signo, void *arg)
 {
 	struct parent	*p = arg;
@@ -301,8 +314,7 @@ on_signal(int signo, void *arg)
 		end_by_signal(p, signo, false);
 		break;
 	case CONTROL_SIGNAL:
-		if (control_poll(p))
-			suite_stop(p, 2);
+		serve_control(p);
 		break;
 	}
 }

@@ -391,6 +391,7 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 		.secret = { (uint8_t *)(uintptr_t)t->secret,
 		    sizeof(t->secret), true },
 		.node = e->node, .server = e->state.server, .claim = e->claim,
+		.founds = (char *)(uintptr_t)t->founds,
 		/* A server's is the administrator's, not its node's. */
 		.token = e->state.server ? NULL : e->state.agent
 	};
@@ -399,7 +400,8 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 	struct wbuf		 w;
 	int			 rc;
 
-	if (make_key(d->dc, e->node, e, d->err, d->errlen) == -1)
+	if (make_key(t->founds[0] != '\0' ? t->founds : d->dc, e->node, e,
+	    d->err, d->errlen) == -1)
 		return -1;
 	if (!str_empty(e->held) && !enrollment_prove(e->held, e->csr, &proof))
 		return fail(d, "secure/node.pem lacks this node's certificate, "
@@ -444,6 +446,7 @@ try_server(const char *server, const struct ticket *t, struct errand *e,
 	}
 	if (done || d.refused)
 		*busy = false;
+	e->refused = d.refused;
 	if (d.fd != -1)
 		close(d.fd);
 	free(d.dc);

@@ -3,6 +3,7 @@
  * /v1/disco/unsynced (or untold): registrations that the servers have not
  * accepted, with the reason.
  * /v1/disco/degraded (or alone): the agent's view while there is no leader.
+ * /v1/disco/services: where this agent's services are defined.
  * /v1/disco/sidecars: the sidecars that proxyd serves.
  * /v1/disco/dns/explain: what dnsd makes of a name.
  */
@@ -56,6 +57,20 @@ ep_disco_untold(struct request *r)
 	struct empty	none = { 0 };
 
 	ask_catalogd(r, "Agent.Untold", &empty_schema, &none, untold_list);
+}
+
+static void
+origin_list(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_rows(r, &agent_origins_schema, body, len);
+}
+
+void
+ep_disco_services(struct request *r)
+{
+	struct empty	none = { 0 };
+
+	ask_catalogd(r, "Agent.Origins", &empty_schema, &none, origin_list);
 }
 
 static void

@@ -3,6 +3,7 @@
  *
  *	32 bytes	SHA-256 of the CA's certificate
  *	16		the secret
+ *	optionally	0, a length, and the name of a new datacenter
  *	for each server	4 or 16, its address; 2, its port; in front of them
  *			a byte that says 4 or 16
  *	4		the first of the SHA-256 of all that: a line that was
@@ -28,6 +29,15 @@ ticket_clear(struct ticket *t)
 {
 	strs_clear(&t->servers);
 	explicit_bzero(t, sizeof(*t));
+}
+
+/* The agent converts the name of its datacenter to lower case. */
+bool
+ticket_datacenter_fits(const char *name)
+{
+	size_t	 n = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_");
+
+	return n > 0 && n <= TICKET_NAME_MAX && name[n] == '\0';
 }
 
 void
@@ -97,6 +107,11 @@ ticket_text(const struct ticket *t)
 	wb_init(&w, 0);
 	wb_bytes(&w, t->ca, sizeof(t->ca));
 	wb_bytes(&w, t->secret, sizeof(t->secret));
+	if (t->founds[0] != '\0') {
+		wb_u8(&w, 0);
+		wb_u8(&w, (uint8_t)strlen(t->founds));
+		wb_str(&w, t->founds);
+	}
 	for (i = 0; i < t->servers.n && i < TICKET_SERVERS_MAX; i++)
 		put_server(&w, t->servers.item[i]);
 	SHA256(w.p, w.len, sum);
@@ -125,6 +140,26 @@ read_server(struct rbuf *r, struct strs *out)
 	return true;
 }
 
+/* Returns false if the name is there, but is not valid. */
+static bool
+read_datacenter(struct rbuf *r, char out[TICKET_NAME_MAX + 1])
+{
+	struct rbuf	 ahead = *r;
+	const uint8_t	*name;
+	size_t		 n;
+
+	if (rb_u8(&ahead) != 0)
+		return true;
+	n = rb_u8(&ahead);
+	name = rb_bytes(&ahead, n);
+	if (!rb_ok(&ahead) || n == 0 || n > TICKET_NAME_MAX)
+		return false;
+	memcpy(out, name, n);
+	out[n] = '\0';
+	*r = ahead;
+	return strlen(out) == n && ticket_datacenter_fits(out);
+}
+
 static int
 read_body(const uint8_t *p, size_t len, struct ticket *t)
 {
@@ -143,6 +178,8 @@ read_body(const uint8_t *p, size_t len, struct ticket *t)
 	secret = rb_bytes(&r, TICKET_SECRET_LEN);
 	memcpy(t->ca, ca, TICKET_CA_LEN);
 	memcpy(t->secret, secret, TICKET_SECRET_LEN);
+	if (!read_datacenter(&r, t->founds))
+		return -1;
 	while (!rb_done(&r))
 		if (!read_server(&r, &t->servers))
 			return -1;

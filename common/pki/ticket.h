@@ -16,15 +16,23 @@
 #define TICKET_MARK		"disco1-"	/* so begins a line */
 #define TICKET_MAX		1024		/* bytes of a line */
 #define TICKET_SERVERS_MAX	16
+#define TICKET_NAME_MAX		63		/* of a datacenter */
 #define TICKET_CA_LEN		32		/* SHA-256 of its certificate */
 #define TICKET_SECRET_LEN	16
 #define TICKET_HASH_TEXT	65		/* in hex, with its NUL */
+/* It identifies a node's token, also in earlier versions, and cannot change. */
+#define TICKET_TOKEN_TEXT	"Agent token for %s, issued for a ticket"
 
 struct ticket {
 	struct strs	 servers;	/* "10.0.0.1:8300" */
 	uint8_t		 ca[TICKET_CA_LEN];
 	uint8_t		 secret[TICKET_SECRET_LEN];
+	/* The datacenter whose first server the host becomes, or "". */
+	char		 founds[TICKET_NAME_MAX + 1];
 };
+
+/* Returns true if a ticket can create a datacenter with this name. */
+bool ticket_datacenter_fits(const char *);
 
 /* The caller frees it.  Servers that are no address and port are left out. */
 char *ticket_text(const struct ticket *);

@@ -125,6 +125,17 @@ SCHEMA_DECLARE(agent_untold, AGENT_UNTOLD)
 #define AGENT_ALL_UNTOLD(F, T)						\
 	F(T, LIST, agent_untold, items, "Items", S_EMPTY, NULL)
 SCHEMA_DECLARE(agent_all_untold, AGENT_ALL_UNTOLD)
+/* Where each service of this agent is defined: /v1/disco/services. */
+#define AGENT_ORIGIN(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, STR, , source, "Source", 0, NULL)	/* file, api, container */ \
+	F(T, STR, , file, "File", 0, NULL)
+SCHEMA_DECLARE(agent_origin, AGENT_ORIGIN)
+#define AGENT_ORIGINS(F, T)						\
+	F(T, LIST, agent_origin, items, "Items", S_EMPTY, NULL)
+SCHEMA_DECLARE(agent_origins, AGENT_ORIGINS)
 /* While no server leads: what DNS answers here, and this node's own services:
  * v1/disco/alone. */
 #define AGENT_INSTANCE(F, T)						\

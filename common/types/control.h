@@ -9,7 +9,8 @@
 enum control_action {
 	CONTROL_CREATE = 1,
 	CONTROL_JOIN,
-	CONTROL_RESTART		/* if a reload has skipped a key */
+	CONTROL_RESTART,	/* if a reload has skipped a key */
+	CONTROL_RENAME		/* a client needs a ticket for that */
 };
 
 #define CONTROL_REQUEST(F, T)						\
@@ -17,6 +18,9 @@ enum control_action {
 	F(T, STR, , ticket, "Ticket", S_SECRET, NULL)			\
 	F(T, STR, , backup, "Backup", 0, NULL)	/* an absolute path */	\
 	F(T, STR, , digest, "Digest", 0, NULL)	/* of the backup */	\
+	F(T, STR, , node, "Node", 0, NULL)	/* of -node */		\
+	/* A service manager can hide a new host name from the agent. */ \
+	F(T, STR, , hostname, "Hostname", 0, NULL)			\
 	F(T, BOOL, , knows_server, "KnowsServer", 0, NULL)		\
 	F(T, BOOL, , force, "Force", 0, NULL)
 SCHEMA_DECLARE(control_request, CONTROL_REQUEST)

@@ -10,6 +10,8 @@
 #define TICKET_ROW(F, T)						\
 	F(T, STR, , hash, "Hash", 0, NULL)	/* ticket_hash() */	\
 	F(T, STR, , role, "Role", 0, NULL)	/* client, server */	\
+	/* The role "datacenter" admits the first server of this one. */ \
+	F(T, STR, , founds, "NewDatacenter", S_OMIT|S_OPT, NULL)	\
 	F(T, STR, , node, "Node", S_OMIT, NULL) /* the only one */	\
 	F(T, STR, , network, "Network", S_OMIT, NULL) /* the only one */ \
 	F(T, UINT, , uses, "Uses", 0, NULL)	/* that it is good for */ \
@@ -44,11 +46,15 @@ SCHEMA_DECLARE(ticket_list, TICKET_LIST)
 	F(T, BOOL, , server, "Server", 0, NULL)				\
 	F(T, BOOL, , member, "Member", 0, NULL)	/* hash is a claim's */	\
 	F(T, STR, , claim, "Claim", 0, NULL)	/* a hash, if any */	\
+	F(T, STR, , founds, "NewDatacenter", S_OPT, NULL)		\
+	/* A host that is being renamed shows the token of its old name. */ \
+	F(T, STR, , former_token, "FormerToken", S_OPT|S_SECRET, NULL)	\
 	F(T, STR, , token, "Token", S_SECRET, NULL)
 SCHEMA_DECLARE(ticket_use, TICKET_USE)
 
 /* What a node of a secure cluster keeps beside its certificates. */
 #define SECURE_STATE(F, T)						\
+	F(T, STR, , node, "node_name", S_OMIT|S_OPT, NULL)		\
 	F(T, STR, , datacenter, "datacenter", S_OMIT, NULL)		\
 	F(T, STR, , primary, "primary_datacenter", S_OMIT, NULL)	\
 	F(T, STR, , domain, "domain", S_OMIT, NULL)			\
@@ -56,9 +62,10 @@ SCHEMA_DECLARE(ticket_use, TICKET_USE)
 	F(T, STR, , encrypt, "encrypt", S_SECRET, NULL)			\
 	F(T, STR, , master, "master", S_OMIT|S_SECRET, NULL)		\
 	F(T, STR, , agent, "agent", S_OMIT|S_SECRET, NULL)		\
-	/* These two are for the servers of a secondary datacenter. */	\
+	/* These three are for the servers of a secondary datacenter. */ \
 	F(T, STR, , replication, "replication", S_OMIT|S_SECRET, NULL)	\
 	F(T, BOOL, , replicate_tokens, "replicate_tokens", S_OMIT, NULL) \
+	F(T, STRS, , join_wan, "retry_join_wan", S_OMIT|S_OPT, NULL)	\
 	F(T, STR, , cluster, "cluster", S_OMIT, NULL) /* the CA's UUID */ \
 	F(T, STRS, , join, "retry_join", S_OMIT, NULL)			\
 	F(T, STRS, , servers, "servers", S_OMIT, NULL) /* for the next	\
@@ -82,7 +89,8 @@ SCHEMA_DECLARE(secure_certs, SECURE_CERTS)
 /*
  * Ticket.Join.  The caller has one of three credentials: a ticket's secret, the
  * claim of a member that enrolls for the first time, or its current certificate
- * with a proof.  See common/pki/enrollment.h.
+ * with a proof.  See common/pki/enrollment.h.  A token beside a ticket is that
+ * of the name which the host gives up.
  */
 #define TICKET_JOIN(F, T)						\
 	F(T, BYTES, , secret, "Secret", S_SECRET, NULL)			\
@@ -92,6 +100,7 @@ SCHEMA_DECLARE(secure_certs, SECURE_CERTS)
 	F(T, STR, , token, "Token", S_SECRET, NULL) /* the node's */	\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, BOOL, , server, "Server", 0, NULL)				\
+	F(T, STR, , founds, "NewDatacenter", S_OPT, NULL)		\
 	F(T, STR, , csr, "CSR", 0, NULL)
 SCHEMA_DECLARE(ticket_join, TICKET_JOIN)
 #define TICKET_JOINED(F, T)						\
@@ -113,6 +122,7 @@ SCHEMA_DECLARE(ticket_joined, TICKET_JOINED)
 	F(T, ANY, , auto_config, "auto_config", S_SECRET, NULL) /* an	\
 					auto_config_task, or none */	\
 	F(T, BOOL, , has_acls, "has_acls", 0, NULL) /* a backup has */	\
+	F(T, BOOL, , refused, "refused", 0, NULL) /* by a server */	\
 	F(T, STR, , error, "error", 0, NULL)	/* NULL: it is done */
 SCHEMA_DECLARE(errand, ERRAND)
 

@@ -2,14 +2,18 @@
  * ticket: the line with which another host comes into a secure cluster.  Its
  * secret is made here; the servers get the hash.
  */
+#include <bsd/string.h>
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
 #include "common/codec/json.h"
 #include "common/pki/ticket.h"
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/types/msg.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
 
@@ -17,7 +21,7 @@
 #define ID_LEN	8	/* characters of the hash that -list shows */
 
 struct wish {
-	const char	*node, *network, *revoke;
+	const char	*node, *network, *revoke, *founds;
 	bool		 server, list;
 	uint64_t	 uses;
 	int64_t		 lasts;
@@ -64,8 +68,11 @@ revoke(struct ctl *c, const char *text)
 static void
 add_row(struct table *t, const struct json *j)
 {
-	table_row(t, "%.8s\t%s\t%lld of %lld\t%s\t%s\t%s\t%s",
-	    text_of(j, "Hash"), text_of(j, "Role"), number_of(j, "Used"),
+	const char	*founds = text_of(j, "NewDatacenter");
+
+	table_row(t, "%.8s\t%s%s%s\t%lld of %lld\t%s\t%s\t%s\t%s",
+	    text_of(j, "Hash"), text_of(j, "Role"), *founds != '\0' ? ":" : "",
+	    founds, number_of(j, "Used"),
 	    number_of(j, "Uses"), text_of(j, "UsedBy"),
 	    text_of(j, "Node"), text_of(j, "Network"),
 	    text_of(j, "ExpirationTime"));
@@ -106,7 +113,12 @@ body_of(const struct wish *w, const char *hash)
 	jw_key(jw, "Hash");
 	jw_str(jw, hash);
 	jw_key(jw, "Role");
-	jw_str(jw, w->server ? "server" : "client");
+	jw_str(jw, w->founds != NULL ? "datacenter" :
+	    w->server ? "server" : "client");
+	if (w->founds != NULL) {
+		jw_key(jw, "NewDatacenter");
+		jw_str(jw, w->founds);
+	}
 	jw_key(jw, "Uses");
 	jw_uint(jw, w->uses);
 	jw_key(jw, "Node");
@@ -146,6 +158,38 @@ fill(struct ctl *c, struct ticket *t)
 	return rc;
 }
 
+/* A host in another datacenter reaches the servers at their WAN addresses. */
+static void
+use_wan_addresses(struct ctl *c, struct ticket *t)
+{
+	const struct json	*tags;
+	struct sockaddr_storage	 a;
+	struct answer		 self, members;
+	struct strs		 wan = { 0 };
+	char			 text[ADDR_TEXT_MAX];
+	const char		*own;
+
+	(void)request(c, "GET", "/v1/agent/self", NULL, NULL, &self);
+	(void)request(c, "GET", "/v1/agent/members?wan=1", NULL, NULL,
+	    &members);
+	own = text_of(json_get(self.json, "Config"), "Datacenter");
+	for (const struct json *m = members.json == NULL ? NULL :
+	    members.json->child; m != NULL; m = m->next) {
+		tags = json_get(m, "Tags");
+		if (number_of(m, "Status") == MEMBER_ALIVE &&
+		    strcmp(text_of(tags, "dc"), own) == 0 &&
+		    addr_parse(text_of(m, "Addr"), (uint16_t)strtoul(
+		    text_of(tags, "port"), NULL, 10), &a) == 0)
+			strs_add(&wan, addr_text(&a, text, sizeof(text)));
+	}
+	if (wan.n > 0) {
+		strs_clear(&t->servers);
+		t->servers = wan;
+	}
+	answer_free(&members);
+	answer_free(&self);
+}
+
 static int
 make(struct ctl *c, const struct wish *w)
 {
@@ -163,6 +207,10 @@ make(struct ctl *c, const struct wish *w)
 	if (fill(c, &t) == 0 &&
 	    request(c, "PUT", PATH, body, "creating ticket", &ans) == 0) {
 		answer_free(&ans);
+		if (w->founds != NULL) {
+			(void)strlcpy(t.founds, w->founds, sizeof(t.founds));
+			use_wan_addresses(c, &t);
+		}
 		line = ticket_text(&t);
 		printf("%s\n", line);
 		free(line);
@@ -191,6 +239,9 @@ cmd_ticket(struct ctl *c, int argc, char **argv)
 		{ "revoke", OPT_STR, &w.revoke, "<ticket>",
 		  "Revoke a ticket. Give the ticket itself, or its ID as shown "
 		  "by -list.", NULL },
+		{ "secondary", OPT_STR, &w.founds, "<name>",
+		  "Admit the first server of a new secondary datacenter with "
+		  "this name.", NULL },
 		{ "server", OPT_FLAG, &w.server, NULL,
 		  "Admit a server. A server also receives the CA's private "
 		  "key.", NULL },

@@ -17,6 +17,7 @@
 #include "common/base/util.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/lib/progress.h"
+#include "discoctl/lib/socket.h"
 
 #define API_SOCKET	"disco.sock"
 #define INIT_SCRIPT	"/etc/init.d/disco"
@@ -110,6 +111,39 @@ start_service(const struct local_agent *a)
 	_exit(1);
 }
 
+/* Returns true also if this user may not connect, or cannot see the process. */
+static bool
+has_socket(const struct local_agent *a)
+{
+	struct ucred peer;
+	int fd = control_connect(a->run_dir, API_SOCKET, SOCK_STREAM, 1, &peer);
+
+	if (fd == -1)
+		return errno != ENOENT && errno != ECONNREFUSED;
+	close(fd);
+	return true;
+}
+
+/*
+ * Returns true if the default port belongs to a disco agent that does not use
+ * the default run directory.  Starting the service would add a second agent.
+ */
+static bool
+runs_elsewhere(const struct local_agent *a)
+{
+	struct ctl port = { .prog = a->ctl->prog, .target.addr = DEFAULT_ADDR };
+	struct answer caller;
+	bool found;
+
+	if (has_socket(a))
+		return false;
+	(void)request(&port, "GET", "/v1/disco/caller", NULL, NULL, &caller);
+	found = *text_of(caller.json, "Instance") != '\0';
+	answer_free(&caller);
+	/* The service may have been starting. */
+	return found && !has_socket(a);
+}
+
 /* ---- the socket ---- */
 
 bool
@@ -123,6 +157,12 @@ local_agent_open(struct local_agent *a, struct ctl *c, const char *run_dir,
 	    .listener = -1, .connection = -1 };
 	xasprintf(&a->address, "unix://%s/" API_SOCKET, a->run_dir);
 	c->target.addr = a->address;
+	if (run_dir == NULL && runs_elsewhere(a))
+		return local_agent_fail(a, "the agent on " DEFAULT_ADDR " has "
+		    "no socket in " CONTROL_RUN_DIR "; name its directory with "
+		    "-run-dir, or, if it runs as \"consul agent\", add disco { "
+		    "run_dir = \"" CONTROL_RUN_DIR "\" } to its configuration "
+		    "and restart it");
 	(void)mkdir(a->run_dir, 0755);
 	a->lock = open(a->run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (a->lock == -1 || fstat(a->lock, &st) == -1)

@@ -18,6 +18,7 @@ static const char *const agent_paths[] = {
 	"/v1/disco/dns/",
 	"/v1/disco/raft/recover",
 	"/v1/disco/refused",
+	"/v1/disco/services",
 	"/v1/disco/sidecars",
 	"/v1/disco/status",
 	"/v1/disco/untold",

@@ -13,132 +13,18 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
-#include "common/pki/ticket.h"
-#include "common/types/msg.h"
 #include "discoctl/acl/cmd.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/setup/cmd.h"
+#include "discoctl/setup/member.h"
 
 #define FORCE_OPTION(variable)						\
 	{ "force", OPT_FLAG, variable, NULL,				\
 	  "Continue even if the host belongs to another cluster. Its files " \
 	  "are moved aside.", NULL }
-
-/* What the agent reports about itself. */
-struct own_node {
-	char	*name, *id;
-	bool	 server, voter;
-};
-
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
-static bool
-is_true(const struct json *j, const char *key)
-{
-	return (j = json_get(j, key)) != NULL && j->truth;
-}
-
-/* Does the agent know a server?  Agents without one form no cluster. */
-static bool
-knows_server(const struct local_agent *a)
-{
-	struct answer members;
-	bool found = false;
-
-	if (!a->was_running || request(a->ctl, "GET", "/v1/agent/members", NULL,
-	    NULL, &members) == -1)
-		return false;
-	for (const struct json *m = first_of(members.json); m != NULL;
-	    m = m->next)
-		found |= number_of(m, "Status") != MEMBER_LEFT && strcmp(
-		    text_of(json_get(m, "Tags"), "role"), "consul") == 0;
-	answer_free(&members);
-	return found;
-}
-
-static bool
-read_node(struct ctl *c, struct own_node *n)
-{
-	const struct json *config, *tags;
-	struct answer self;
-
-	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
-		return false;
-	config = json_get(self.json, "Config");
-	tags = json_get(json_get(self.json, "Member"), "Tags");
-	n->name = xstrdup(text_of(config, "NodeName"));
-	n->id = xstrdup(text_of(config, "NodeID"));
-	n->server = is_true(config, "Server");
-	n->voter = n->server && json_get(tags, "nonvoter") == NULL;
-	answer_free(&self);
-	return true;
-}
-
-/* The ID distinguishes this node from an earlier one with its name. */
-static bool
-is_in_catalog(struct ctl *c, void *arg)
-{
-	struct own_node *n = arg;
-	struct answer node;
-	char *name, *path;
-	bool found;
-
-	if (n->name == NULL && !read_node(c, n))
-		return false;
-	name = escape(n->name);
-	xasprintf(&path, "/v1/catalog/node/%s?consistent", name);
-	found = request(c, "GET", path, NULL, NULL, &node) == 0 &&
-	    strcmp(text_of(json_get(node.json, "Node"), "ID"), n->id) == 0;
-	answer_free(&node);
-	free(path);
-	free(name);
-	return found;
-}
-
-static bool
-is_voter(struct ctl *c, void *arg)
-{
-	const struct own_node *n = arg;
-	struct answer raft;
-	bool found = false;
-
-	if (request(c, "GET", "/v1/operator/raft/configuration", NULL, NULL,
-	    &raft) == -1)
-		return false;
-	for (const struct json *s = first_of(json_get(raft.json, "Servers"));
-	    s != NULL; s = s->next)
-		found |= strcmp(text_of(s, "ID"), n->id) == 0 &&
-		    is_true(s, "Voter");
-	answer_free(&raft);
-	return found;
-}
-
-/* Makes the request, and waits until the cluster has this node. */
-static bool
-become_member(struct local_agent *a, struct control_request *q,
-    struct own_node *n)
-{
-	q->knows_server = knows_server(a);
-	return local_agent_request(a, q) &&
-	    local_agent_wait(a, "this node is in the catalog", is_in_catalog,
-	    n) && (!n->voter || q->action == CONTROL_CREATE ||
-	    local_agent_wait(a, "this server is a voter", is_voter, n));
-}
-
-static int
-finish(struct local_agent *a, struct control_request *q, struct own_node *n,
-    bool ok)
-{
-	local_agent_close(a);
-	schema_clear(&control_request_schema, q);
-	free(n->name);
-	free(n->id);
-	return ok ? 0 : 1;
-}
+#define NODE_OPTION(variable)						\
+	{ "node", OPT_STR, variable, "<name>",				\
+	  "The node's name. Default: node_name, or else the host name.", NULL }
 
 /* ---- create ---- */
 
@@ -206,13 +92,14 @@ int
 cmd_cluster_create(struct ctl *c, int argc, char **argv)
 {
 	struct control_request q = { .action = CONTROL_CREATE };
-	const char *backup = NULL, *run_dir = NULL;
+	const char *backup = NULL, *node = NULL, *run_dir = NULL;
 	bool dns = false, ok;
 	const struct opt opts[] = {
 		{ "enable-dns", OPT_FLAG, &dns, NULL,
 		  "Let DNS queries and callers without a token look up all "
 		  "nodes and services.", NULL },
 		FORCE_OPTION(&q.force),
+		NODE_OPTION(&node),
 		{ "restore", OPT_STR, &backup, "<file>",
 		  "Rebuild a cluster from this backup.", NULL },
 		LOCAL_AGENT_OPTION(&run_dir),
@@ -225,48 +112,57 @@ cmd_cluster_create(struct ctl *c, int argc, char **argv)
 	if (!options_only(c, opts, argc, argv, &status))
 		return status;
 	ok = local_agent_open(&a, c, run_dir, "creating the cluster") &&
+	    member_set_name(&a, node, &q) &&
 	    (backup == NULL || add_backup(&a, backup, &q)) &&
-	    become_member(&a, &q, &n) &&
+	    member_become(&a, &q, &n) &&
 	    (!dns || acl_enable_dns(c, "anonymous") == 0);
 	if (ok)
 		print_next_steps(&a, &n, backup != NULL);
-	return finish(&a, &q, &n, ok);
+	return member_finish(&a, &q, &n, ok);
 }
 
 /* ---- join ---- */
 
+/* The intermediate certificate that came for the ticket is not renewed. */
 static bool
-add_ticket(const struct local_agent *a, const char *path,
-    struct control_request *q)
+has_own_intermediate(struct ctl *c, void *arg)
 {
-	struct ticket ticket;
-	char why[256];
+	struct answer joined;
+	bool done;
 
-	if (path != NULL && strstr(path, TICKET_MARK) != NULL &&
-	    strchr(path, '/') == NULL)
-		return local_agent_fail(a, "other users can see arguments, so "
-		    "pass the ticket in a file or on standard input");
-	if ((q->ticket = secret_input(path, "ticket")) == NULL)
-		return local_agent_fail(a, "cannot read the ticket's file: %s",
-		    strerror(errno));
-	if (ticket_parse(q->ticket, &ticket, why, sizeof(why)) == -1)
-		return local_agent_fail(a, "%s", why);
-	ticket_clear(&ticket);
-	return true;
+	(void)arg;
+	done = request(c, "PUT", "/v1/disco/ca/join-primary", NULL, NULL,
+	    &joined) == 0 && joined.json != NULL && joined.json->truth;
+	answer_free(&joined);
+	return done;
+}
+
+static void
+print_joined(const struct local_agent *a, const struct own_node *n,
+    const char *founded)
+{
+	printf("%s %s as ", n->name, a->changed ? "has joined" :
+	    "had already joined");
+	if (*founded != '\0')
+		printf("the first server of the datacenter %s.\n", founded);
+	else
+		printf("a %s.\n", n->server ? "server" : "client");
 }
 
 int
 cmd_cluster_join(struct ctl *c, int argc, char **argv)
 {
 	struct control_request q = { .action = CONTROL_JOIN };
-	const char *path = NULL, *run_dir = NULL;
+	const char *path = NULL, *node = NULL, *run_dir = NULL;
 	const struct opt opts[] = {
 		FORCE_OPTION(&q.force),
+		NODE_OPTION(&node),
 		LOCAL_AGENT_OPTION(&run_dir),
 		{ 0 }
 	};
 	struct local_agent a;
 	struct own_node n = { 0 };
+	char founds[TICKET_NAME_MAX + 1];
 	int first, status;
 	bool ok;
 
@@ -279,9 +175,12 @@ cmd_cluster_join(struct ctl *c, int argc, char **argv)
 	if (first < argc)
 		path = hide(c, argv[first]);
 	ok = local_agent_open(&a, c, run_dir, "joining the cluster") &&
-	    add_ticket(&a, path, &q) && become_member(&a, &q, &n);
+	    member_set_name(&a, node, &q) &&
+	    member_add_ticket(&a, path, &q, founds) &&
+	    member_become(&a, &q, &n) && (*founds == '\0' ||
+	    local_agent_wait(&a, "the primary has signed this datacenter's CA",
+	    has_own_intermediate, NULL));
 	if (ok)
-		printf("%s %s as a %s.\n", n.name, a.changed ? "has joined" :
-		    "had already joined", n.server ? "server" : "client");
-	return finish(&a, &q, &n, ok);
+		print_joined(&a, &n, founds);
+	return member_finish(&a, &q, &n, ok);
 }

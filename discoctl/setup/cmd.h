@@ -9,6 +9,9 @@
 
 int cmd_cluster_create(struct ctl *, int, char **);
 int cmd_cluster_join(struct ctl *, int, char **);
+int cmd_cluster_rename(struct ctl *, int, char **);
 int cmd_services_install(struct ctl *, int, char **);
+int cmd_services_list(struct ctl *, int, char **);
+int cmd_services_uninstall(struct ctl *, int, char **);
 
 #endif

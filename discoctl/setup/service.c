@@ -19,23 +19,18 @@
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/setup/cmd.h"
+#include "discoctl/setup/service_file.h"
 
-#define CONFIG_DIR	"/etc/disco"
-#define FILE_MAX	(16 << 20)	/* the agent's limit */
 #define CHECK_INTERVAL	"10s"
 #define PORT_MAX	65535
-#define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
-			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 struct install {
 	struct local_agent	 agent;
+	struct service_file	 file;
 	const char		*name, *check;
 	struct strs		 tags, upstreams;
 	uint64_t		 port;
 	char			*token;
-	char			*path;
-	char			*previous;	/* the file's text, or NULL */
-	char			*node;
 	bool			 sidecar;
 	bool			 invalid;
 };
@@ -77,9 +72,6 @@ check_upstream(const struct install *in, size_t i)
 static bool
 check_options(const struct install *in)
 {
-	if (in->name[strspn(in->name, NAME_CHARS)] != '\0')
-		return local_agent_fail(&in->agent, "the name must consist of "
-		    "letters, digits, '-', '_' and '.'");
 	if (in->port > PORT_MAX)
 		return local_agent_fail(&in->agent, "-port must be at most %d",
 		    PORT_MAX);
@@ -161,12 +153,6 @@ file_text(const struct install *in)
 
 	jw_obj(jw);
 	put_service(jw, in);
-	if (in->sidecar) {
-		open_object(jw, "connect");
-		jw_key(jw, "proxyd");
-		jw_bool(jw, true);
-		jw_end_obj(jw);
-	}
 	jw_end_obj(jw);
 	text = xstrdup(jw_text(jw, NULL));
 	jw_free(jw);
@@ -239,7 +225,7 @@ file_defines(const char *path, const char *id)
 	size_t len;
 
 	if ((!hcl && fnmatch("*.json", path, 0) != 0) ||
-	    (text = text_read(path, FILE_MAX, &len, NULL)) == NULL)
+	    (text = text_read(path, CONFIG_FILE_MAX, &len, NULL)) == NULL)
 		return false;
 	tree = (hcl ? hcl_parse : json_parse)(text, len, why, sizeof(why));
 	if (tree != NULL && tree->type == JSON_OBJECT)
@@ -266,7 +252,8 @@ check_other_files(const struct install *in, const char *dir)
 		    strerror(errno));
 	while (ok && (entry = readdir(d)) != NULL) {
 		xasprintf(&path, "%s/%s", dir, entry->d_name);
-		if (entry->d_name[0] != '.' && strcmp(path, in->path) != 0 &&
+		if (entry->d_name[0] != '.' &&
+		    strcmp(path, in->file.path) != 0 &&
 		    file_defines(path, in->name))
 			ok = local_agent_fail(&in->agent, "%s already defines "
 			    "the service \"%s\"; edit that definition, or "
@@ -279,33 +266,19 @@ check_other_files(const struct install *in, const char *dir)
 
 /* ---- the token ---- */
 
-static char *
-previous_token(const struct install *in)
-{
-	struct json *tree = NULL;
-	char error[256], *token;
-
-	if (in->previous != NULL)
-		tree = json_parse(in->previous, strlen(in->previous), error,
-		    sizeof(error));
-	token = xstrdup(text_of(json_get(tree, "service"), "token"));
-	json_free(tree);
-	return token;
-}
-
 /* A service that is installed keeps its token, unless it gets another. */
 static bool
 read_token(struct install *in, const char *path)
 {
-	if (path == NULL && in->previous != NULL && isatty(STDIN_FILENO) == 1)
+	if (path == NULL && in->file.previous != NULL &&
+	    isatty(STDIN_FILENO) == 1)
 		in->token = xstrdup("");
 	else if ((in->token = secret_input(path, "service's token")) == NULL)
 		return local_agent_fail(&in->agent, "cannot read %s: %s", path,
 		    strerror(errno));
-	if (*in->token == '\0') {
-		free(in->token);
-		in->token = previous_token(in);
-	}
+	if (*in->token == '\0')
+		str_set(&in->token,
+		    text_of(json_get(in->file.tree, "service"), "token"));
 	return true;
 }
 
@@ -328,66 +301,7 @@ check_token(struct install *in)
 	    "the servers do not know the token", in->name);
 }
 
-/* ---- the file ---- */
-
-/* The agent ignores the temporary file, whose name begins with a dot. */
-static int
-write_file(const struct install *in, const char *text)
-{
-	const char *base = strrchr(in->path, '/') + 1;
-	char *hidden, *temporary;
-	int rc = -1, error;
-
-	xasprintf(&hidden, "%.*s.%s", (int)(base - in->path), in->path, base);
-	temporary = file_write_temp(hidden, text, strlen(text), 0600);
-	if (temporary != NULL &&
-	    lchown(temporary, in->agent.owner, (gid_t)-1) == 0 &&
-	    rename(temporary, in->path) == 0)
-		rc = file_sync_dir_of(in->path);
-	error = errno;
-	if (rc == -1 && temporary != NULL)
-		(void)unlink(temporary);
-	free(temporary);
-	free(hidden);
-	errno = error;
-	return rc;
-}
-
-static bool
-reload(struct ctl *c, const char *what)
-{
-	struct answer response;
-	int rc = request(c, "PUT", "/v1/agent/reload", NULL, what, &response);
-
-	answer_free(&response);
-	return rc == 0;
-}
-
-static void
-roll_back(struct install *in)
-{
-	if ((in->previous != NULL ? write_file(in, in->previous) :
-	    file_remove(in->path)) == -1)
-		fprintf(stderr, "Cannot take back %s: %s\n", in->path,
-		    strerror(errno));
-	local_agent_release(&in->agent);
-	(void)reload(in->agent.ctl, NULL);
-}
-
 /* ---- the agent ---- */
-
-static bool
-read_node_name(struct install *in)
-{
-	struct answer self;
-
-	if (request(in->agent.ctl, "GET", "/v1/agent/self", NULL,
-	    in->agent.what, &self) == -1)
-		return false;
-	in->node = escape(text_of(json_get(self.json, "Config"), "NodeName"));
-	answer_free(&self);
-	return true;
-}
 
 static bool
 has_proxyd(struct ctl *c)
@@ -474,7 +388,7 @@ agent_has_service(const struct install *in)
 		warn_of_shared_ports(in, services.json);
 	answer_free(&services);
 	return found || local_agent_fail(&in->agent, "the agent has not loaded "
-	    "%s; see its log, or name its -config-dir", in->path);
+	    "%s; see its log, or name its -config-dir", in->file.path);
 }
 
 static bool
@@ -483,13 +397,12 @@ is_in_catalog(struct ctl *c, void *arg)
 	const struct install *in = arg;
 	const struct json *services, *own;
 	struct answer node;
-	char *path, *sidecar;
+	char *sidecar;
 	bool found;
 
-	xasprintf(&path, "/v1/catalog/node/%s?consistent", in->node);
 	xasprintf(&sidecar, "%s-sidecar-proxy", in->name);
 	c->target.token = in->token;
-	(void)request(c, "GET", path, NULL, NULL, &node);
+	(void)service_file_read_catalog(&in->file, &node);
 	c->target.token = NULL;
 	services = json_get(node.json, "Services");
 	own = json_get(services, in->name);
@@ -497,7 +410,6 @@ is_in_catalog(struct ctl *c, void *arg)
 	    (!in->sidecar || json_get(services, sidecar) != NULL);
 	answer_free(&node);
 	free(sidecar);
-	free(path);
 	return found;
 }
 
@@ -507,32 +419,22 @@ install(struct install *in)
 	char *text;
 	bool ok;
 
-	if (!read_node_name(in) || !check_token(in))
+	if (!check_token(in))
 		return false;
 	text = file_text(in);
-	if ((ok = is_valid(in, text)) && write_file(in, text) == -1)
-		ok = local_agent_fail(&in->agent, "cannot write %s: %s",
-		    in->path, strerror(errno));
+	ok = is_valid(in, text) &&
+	    service_file_replace(&in->file, text, in->sidecar);
 	explicit_bzero(text, strlen(text));
 	free(text);
 	if (!ok)
 		return false;
-	if (reload(in->agent.ctl, in->agent.what) && agent_has_service(in) &&
+	if (service_file_reload(&in->file) && agent_has_service(in) &&
 	    (!in->sidecar || start_proxyd(&in->agent)) &&
 	    local_agent_wait(&in->agent, "the service is in the catalog",
 	    is_in_catalog, in))
 		return true;
-	roll_back(in);
+	service_file_roll_back(&in->file);
 	return false;
-}
-
-static bool
-read_previous(struct install *in, const char *dir)
-{
-	xasprintf(&in->path, "%s/service-%s.json", dir, in->name);
-	in->previous = file_read(in->path, FILE_MAX, NULL);
-	return in->previous != NULL || errno == ENOENT || local_agent_fail(
-	    &in->agent, "cannot read %s: %s", in->path, strerror(errno));
 }
 
 static void
@@ -541,9 +443,7 @@ install_clear(struct install *in)
 	strs_clear(&in->tags);
 	strs_clear(&in->upstreams);
 	free(in->token);
-	free(in->path);
-	free(in->previous);
-	free(in->node);
+	service_file_close(&in->file);
 }
 
 int
@@ -555,9 +455,7 @@ cmd_services_install(struct ctl *c, int argc, char **argv)
 		{ "check", OPT_STR, &in.check, "<target>",
 		  "Check this URL, or this HOST:PORT, every " CHECK_INTERVAL
 		  ".", NULL },
-		{ "config-dir", OPT_STR, &dir, "<directory>",
-		  "The agent's configuration directory. Default: " CONFIG_DIR
-		  ".", NULL },
+		CONFIG_DIR_OPTION(&dir),
 		{ "port", OPT_UINT, &in.port, "<int>",
 		  "Port that the service listens on.", NULL },
 		LOCAL_AGENT_OPTION(&run_dir),
@@ -584,11 +482,11 @@ cmd_services_install(struct ctl *c, int argc, char **argv)
 		in.sidecar |= in.upstreams.n > 0;
 		status = !(local_agent_open(&in.agent, c, run_dir,
 		    "installing the service") && check_options(&in) &&
-		    read_previous(&in, str_or(dir, CONFIG_DIR)) &&
+		    service_file_open(&in.file, &in.agent, dir, in.name) &&
 		    check_other_files(&in, str_or(dir, CONFIG_DIR)) &&
 		    read_token(&in, token_file) && install(&in));
 		if (status == 0)
-			printf("Installed %s in %s\n", in.name, in.path);
+			printf("Installed %s in %s\n", in.name, in.file.path);
 		local_agent_close(&in.agent);
 	}
 	install_clear(&in);

@@ -814,6 +814,7 @@ build_checks(const struct build *b, struct defs *d)
 
 	addr_services(b, &d->services);
 	defs_check_all(d, scripts_in_files(v), &c->warnings, b->p);
+	defs_places(d, &c->catalog.service_places);
 	c->services = d->services;
 	c->checks = d->checks;
 	strs_copy(&c->service_at, &d->service_at);

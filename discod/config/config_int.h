@@ -164,6 +164,8 @@ void defs_check(struct defs *, struct json *, const char *path,
  * one id the later stays. */
 void defs_check_all(struct defs *, bool scripts, struct strs *warnings,
     struct problems *);
+/* Fills an empty map with the file of each service, sorted by its ID. */
+void defs_places(const struct defs *, struct strmap *);
 void defs_clear(struct defs *);
 
 /* ---- secure_state.c ---- */

@@ -87,12 +87,25 @@ put(struct values *v, enum key key, const char *text, const char *where,
 		values_text(v, key, text, where, p);
 }
 
+static bool
+is_text(const struct values *v, enum key key, const char *text)
+{
+	return config_keys[key].type == T_BOOL ?
+	    v_bool(v, key) == (strcmp(text, "true") == 0) :
+	    strcmp(str_or(v_str(v, key), ""), text) == 0;
+}
+
 static void
 put_all(struct values *v, const char *dir, const struct secure_state *s,
     const char *where, struct problems *p)
 {
 	bool		 alone = !v_set(v, KEY_RETRY_JOIN) &&
 			    !v_set(v, KEY_START_JOIN);
+	/* After a promotion, the former primary is gone. */
+	bool		 seeks_primary = !v_set(v, KEY_RETRY_JOIN_WAN) &&
+			    !v_set(v, KEY_START_JOIN_WAN) &&
+			    (!v_set(v, KEY_PRIMARY_DC) || is_text(v,
+			    KEY_PRIMARY_DC, str_or(s->primary, "")));
 	unsigned	 step = order_step(order_of(s->order));
 	char		*path;
 	size_t		 i;
@@ -109,6 +122,9 @@ put_all(struct values *v, const char *dir, const struct secure_state *s,
 		if (step >= texts[i].from)
 			put(v, texts[i].key, *(char *const *)((const char *)s +
 			    texts[i].off), where, p);
+	/* An empty node_name sets no name. */
+	if (v_str(v, KEY_NODE_NAME) == NULL && !str_empty(s->node))
+		values_text(v, KEY_NODE_NAME, s->node, where, p);
 	if (s->server)
 		put(v, KEY_SERVER, "true", where, p);
 	if (s->replicate_tokens)
@@ -118,17 +134,12 @@ put_all(struct values *v, const char *dir, const struct secure_state *s,
 		put(v, KEY_CONNECT, "true", where, p);
 	for (i = 0; alone && i < s->join.n; i++)
 		values_text(v, KEY_RETRY_JOIN, s->join.item[i], where, p);
+	for (i = 0; seeks_primary && i < s->join_wan.n; i++)
+		values_text(v, KEY_RETRY_JOIN_WAN, s->join_wan.item[i], where,
+		    p);
 }
 
 /* ---- what others see of it ---- */
-
-static bool
-is_text(const struct values *v, enum key key, const char *text)
-{
-	return config_keys[key].type == T_BOOL ?
-	    v_bool(v, key) == (strcmp(text, "true") == 0) :
-	    strcmp(str_or(v_str(v, key), ""), text) == 0;
-}
 
 /* A key of a file that somebody has set to another one, or KEY_MAX. */
 static enum key
@@ -238,8 +249,10 @@ read_state(const char *path, struct secure_state *s, struct problems *p)
 		    sizeof(err), NULL);
 	if (rc == -1)
 		problem(p, path, "%s", err);
-	else
+	else {
 		keep_addresses(&s->join);
+		keep_addresses(&s->join_wan);
+	}
 	json_free(tree);
 	explicit_bzero(text, len);
 	free(text);

@@ -330,6 +330,31 @@ defs_check_all(struct defs *d, bool scripts, struct strs *warnings,
 	drop_repeated_checks(d, warnings);
 }
 
+static int
+compare_keys(const void *a, const void *b)
+{
+	const struct str_pair *x = a, *y = b;
+
+	return strcmp(x->key, y->key);
+}
+
+void
+defs_places(const struct defs *d, struct strmap *places)
+{
+	struct str_pair *place;
+
+	for (size_t i = 0; i < d->services.n; i++) {
+		place = VEC_ADD(places);
+		place->key = xstrdup(str_or(d->services.item[i].id, ""));
+		place->val = xstrdup(d->service_at.item[i]);
+		/* The line and the column follow the file's name. */
+		*strrchr(place->val, ':') = '\0';
+		*strrchr(place->val, ':') = '\0';
+	}
+	if (places->n > 0)
+		qsort(places->item, places->n, sizeof(*place), compare_keys);
+}
+
 void
 defs_clear(struct defs *d)
 {

@@ -14,8 +14,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
+#include "common/base/addr.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
@@ -35,7 +37,9 @@ struct enrollment {
 	char			*current;	/* the path of secure/ */
 	char			*staging;
 	char			 hash[TICKET_HASH_TEXT];
+	struct ticket		 ticket;
 	struct errand		 errand;
+	const char		*former_token;
 	bool			 changed;	/* old credentials are void */
 	bool			 any_role;	/* the ticket decides */
 	char			*moved_to;	/* the earlier files */
@@ -88,7 +92,6 @@ read_ticket(struct enrollment *e, const char *option)
 {
 	const char *reason = NULL;
 	char *error, why[256];
-	struct ticket ticket;
 
 	if (strncmp(option, TICKET_MARK, strlen(TICKET_MARK)) == 0)
 		e->errand.ticket = xstrdup(option);
@@ -102,11 +105,57 @@ read_ticket(struct enrollment *e, const char *option)
 		    "-ticket is neither a ticket nor a readable file", reason);
 		return error;
 	}
-	if (ticket_parse(e->errand.ticket, &ticket, why, sizeof(why)) == -1)
+	if (ticket_parse(e->errand.ticket, &e->ticket, why, sizeof(why)) == -1)
 		return xstrdup(why);
-	ticket_hash(ticket.secret, e->hash);
-	ticket_clear(&ticket);
+	ticket_hash(e->ticket.secret, e->hash);
 	return NULL;
+}
+
+/* Returns an error if a key contradicts a ticket for a new datacenter. */
+static char *
+check_new_datacenter(const struct config *cfg, const char *name)
+{
+	const struct values *v = cfg->values;
+	enum key key;
+	char *error;
+
+	if (v_set(v, KEY_SERVER) && !v_bool(v, KEY_SERVER))
+		key = KEY_SERVER;
+	else if (v_bool(v, KEY_NON_VOTING))
+		key = KEY_NON_VOTING;
+	else if (v_set(v, KEY_DATACENTER) &&
+	    strcmp(cfg->agent.datacenter, name) != 0)
+		key = KEY_DATACENTER;
+	else if (strcasecmp(str_or(v_str(v, KEY_PRIMARY_DC), ""), name) == 0)
+		key = KEY_PRIMARY_DC;
+	else
+		return NULL;
+	xasprintf(&error, "%s: %s conflicts with a ticket for the first server "
+	    "of the datacenter %s; remove it first",
+	    str_or(v_where(v, key), "the configuration"), config_keys[key].path,
+	    name);
+	return error;
+}
+
+/* Returns true if every server in the ticket has an address of this host. */
+static bool
+leads_only_here(const struct ticket *ticket)
+{
+	struct iface_vec ifaces = { 0 };
+	struct sockaddr_storage server, own;
+	bool here = true;
+
+	config_ifaces_read(&ifaces);
+	for (size_t i = 0; here && i < ticket->servers.n; i++) {
+		here = false;
+		if (addr_parse(ticket->servers.item[i], 0, &server) == -1)
+			break;
+		for (size_t k = 0; !here && k < ifaces.n; k++)
+			here = addr_parse(ifaces.item[k].ip, 0, &own) == 0 &&
+			    addr_equal_ip(&server, &own);
+	}
+	config_ifaces_clear(&ifaces);
+	return here;
 }
 
 /* Reads the claim of an earlier attempt, or stores a new one. */
@@ -131,14 +180,23 @@ prepare_claim(struct enrollment *e)
 static char *
 redeem(struct enrollment *e)
 {
-	char *error = errand_run(e->provision, PROC_RPCD, &e->errand);
+	char *error = errand_run(e->provision, PROC_RPCD, &e->errand), *advice;
 
-	if (!e->any_role || !err_is_server_ticket(error))
+	if (e->any_role && err_is_server_ticket(error)) {
+		free(error);
+		str_set(&e->errand.error, NULL);
+		e->errand.state.server = true;
+		error = errand_run(e->provision, PROC_RPCD, &e->errand);
+	}
+	if (error == NULL || e->errand.refused || !leads_only_here(&e->ticket))
 		return error;
+	xasprintf(&advice, "%s; this host has that address too, so it has "
+	    "connected to itself; if your hosts share one address, as virtual "
+	    "machines behind NAT do, set advertise_addr on each to an address "
+	    "that the others can reach, restart the agents, and create a new "
+	    "ticket", error);
 	free(error);
-	str_set(&e->errand.error, NULL);
-	e->errand.state.server = true;
-	return errand_run(e->provision, PROC_RPCD, &e->errand);
+	return advice;
 }
 
 /* Obtains the credentials and writes them to the staging directory. */
@@ -148,20 +206,28 @@ fetch(struct enrollment *e)
 	const struct conf_agent *agent = &e->provision->cfg->agent;
 	char *marker = path_in(e->staging, TICKET_FILE);
 	char *ca_key = path_in(e->staging, SECURE_CA_KEY), *error;
+	char *founding = path_in(e->staging, SECURE_FOUNDING);
+	const bool founds = e->ticket.founds[0] != '\0';
 
 	str_set(&e->errand.node, agent->node_name);
-	e->errand.state.server = agent->server;
+	str_set(&e->errand.state.agent, e->former_token);
+	e->errand.state.server = agent->server || founds;
 	if ((error = prepare_claim(e)) == NULL &&
 	    (error = redeem(e)) == NULL) {
 		e->changed = true;
 		/* These may be left from an attempt with another ticket. */
 		(void)file_remove(marker);
 		(void)file_remove(ca_key);
+		(void)file_remove(founding);
 		error = secure_store(e->staging, &e->errand);
 	}
+	if (error == NULL && founds &&
+	    file_write_atomic(founding, "\n", 1, 0600) == -1)
+		error = file_error("write", founding);
 	if (error == NULL &&
 	    file_write_atomic(marker, e->hash, strlen(e->hash), 0600) == -1)
 		error = file_error("write", marker);
+	free(founding);
 	free(ca_key);
 	free(marker);
 	return error;
@@ -202,6 +268,9 @@ replace_credentials(struct enrollment *e)
 	char *error;
 	int lock = -1;
 
+	if (e->ticket.founds[0] != '\0' && (error = check_new_datacenter(
+	    e->provision->cfg, e->ticket.founds)) != NULL)
+		return error;
 	error = data_dir_lock(e->provision->cfg->data_dir, &lock);
 	if (error == NULL && !is_complete(e, e->staging))
 		error = fetch(e);
@@ -235,6 +304,7 @@ static void
 enrollment_clear(struct enrollment *e)
 {
 	schema_clear(&errand_schema, &e->errand);
+	ticket_clear(&e->ticket);
 	free(e->moved_to);
 	free(e->staging);
 	free(e->current);
@@ -258,10 +328,13 @@ enroll_host(const struct provision *provision, char **message)
 }
 
 char *
-enroll_in_any_role(const struct provision *provision, char **moved_to)
+enroll_in_any_role(const struct provision *provision, const char *former_token,
+    char **moved_to)
 {
+	/* A rename does not change the role. */
 	struct enrollment e = { .provision = provision,
-	    .any_role = !v_set(provision->cfg->values, KEY_SERVER) };
+	    .former_token = former_token, .any_role = former_token == NULL &&
+	    !v_set(provision->cfg->values, KEY_SERVER) };
 	char *error = enroll(&e);
 
 	*moved_to = xstrdup(e.moved_to);

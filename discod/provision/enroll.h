@@ -24,8 +24,10 @@ enum enroll_result enroll_host(const struct provision *, char **message);
 /*
  * Does the same, but takes the role from the ticket unless the configuration
  * sets one.  Returns NULL or an error, and sets *moved_to as set_aside() does.
+ * If former_token is not NULL, the servers remove that token and its node.
  */
-char *enroll_in_any_role(const struct provision *, char **moved_to);
+char *enroll_in_any_role(const struct provision *, const char *former_token,
+    char **moved_to);
 
 /* Returns true if the host has the credentials of this ticket. */
 bool enroll_has_used(const char *data_dir, const struct ticket *);

@@ -34,6 +34,7 @@ struct holdings {
 	bool	closed;		/* in the last security phase */
 	bool	unfinished;	/* of a cluster that never existed */
 	bool	log;		/* a Raft log of disco or of Consul */
+	bool	server;		/* the credentials are a server's */
 };
 
 static char *
@@ -46,27 +47,50 @@ read_secure_file(const char *data_dir, const char *name)
 	return text;
 }
 
+/* Returns true if there is a state, even a damaged one.  Always clear it. */
+static bool
+read_state(const char *data_dir, struct secure_state *state)
+{
+	struct values *v = xcalloc(1, sizeof(*v));
+	struct problems damage = { 0 };
+	bool found;
+
+	memset(state, 0, sizeof(*state));
+	values_init(v, false);
+	found = secure_defaults(v, data_dir, state, &damage) ||
+	    damage.line.n > 0;
+	strs_clear(&damage.line);
+	values_clear(v);
+	free(v);
+	return found;
+}
+
+static bool
+has_other_name(const char *data_dir, const char *name)
+{
+	struct secure_state state;
+	bool other = read_state(data_dir, &state) &&
+	    strcmp(str_or(state.node, ""), name) != 0;
+
+	schema_clear(&secure_state_schema, &state);
+	return other;
+}
+
 static struct holdings
 find_holdings(const char *data_dir)
 {
-	struct values *v = xcalloc(1, sizeof(*v));
-	struct secure_state state = { 0 };
-	struct problems damage = { 0 };
+	struct secure_state state;
 	struct holdings h;
 	char *catalog, *consul;
 
 	xasprintf(&catalog, "%s/%s", data_dir, dirs_name(PROC_CATALOGD));
 	xasprintf(&consul, "%s/raft", data_dir);
-	values_init(v, false);
-	h.secure = secure_defaults(v, data_dir, &state, &damage) ||
-	    damage.line.n > 0;
+	h.secure = read_state(data_dir, &state);
+	h.server = state.server;
 	h.closed = h.secure && order_step(order_of(state.order)) == STEP_CLOSED;
 	h.log = replica_dir_has_log(catalog) || access(consul, F_OK) == 0;
 	h.unfinished = state.server && state.servers.n == 0 && !h.log;
 	schema_clear(&secure_state_schema, &state);
-	strs_clear(&damage.line);
-	values_clear(v);
-	free(v);
 	free(consul);
 	free(catalog);
 	return h;
@@ -81,6 +105,9 @@ find_conflict(const struct values *v, const struct control_request *q,
 {
 	if (v_set(v, KEY_SECURE) && !v_bool(v, KEY_SECURE))
 		return KEY_SECURE;
+	if (!str_empty(q->node) && v_str(v, KEY_NODE_NAME) != NULL &&
+	    strcmp(v_str(v, KEY_NODE_NAME), q->node) != 0)
+		return KEY_NODE_NAME;
 	if (q->action == CONTROL_CREATE && !(h->secure && h->log)) {
 		if (v_set(v, KEY_SERVER) && !v_bool(v, KEY_SERVER))
 			return KEY_SERVER;
@@ -147,18 +174,36 @@ check_join(const char *data_dir, const struct control_request *q,
 {
 	struct ticket ticket;
 	char why[256];
-	bool foreign;
+	bool foreign, founds;
 
 	if (ticket_parse(str_or(q->ticket, ""), &ticket, why,
 	    sizeof(why)) == -1)
 		return "the ticket is not valid";
 	*reached = enroll_has_used(data_dir, &ticket);
 	foreign = !has_root_of(data_dir, &ticket);
+	founds = ticket.founds[0] != '\0';
 	ticket_clear(&ticket);
-	if (*reached || q->force || !h->secure || !h->log || !foreign)
+	if (*reached || q->force || !h->secure)
+		return NULL;
+	if (founds && !h->unfinished)
+		return "this host belongs to a datacenter, and the ticket is "
+		    "for a new one" USE_FORCE;
+	if (!h->log || !foreign)
 		return NULL;
 	return "this server has the data of a cluster whose CA is not the one "
 	    "in the ticket" USE_FORCE;
+}
+
+static const char *
+check_rename(const char *data_dir, const struct control_request *q,
+    const struct holdings *h, bool *reached)
+{
+	if (!h->closed)
+		return "this host is not in a secure cluster; set node_name in "
+		    "its configuration, and restart the agent";
+	*reached = !has_other_name(data_dir, str_or(q->node, ""));
+	return *reached || h->server || !str_empty(q->ticket) ? NULL :
+	    "a client needs a ticket for its new name";
 }
 
 char *
@@ -178,15 +223,52 @@ membership_check(const struct config *c, const struct control_request *q,
 		    "the configuration"), config_keys[key].path);
 		return error;
 	}
-	refusal = q->action == CONTROL_JOIN ?
-	    check_join(c->data_dir, q, &h, &reached) :
-	    check_create(c->data_dir, q, &h, &reached);
-	if (reached)
+	if (q->action == CONTROL_RENAME)
+		refusal = check_rename(c->data_dir, q, &h, &reached);
+	else if (q->action == CONTROL_JOIN)
+		refusal = check_join(c->data_dir, q, &h, &reached);
+	else
+		refusal = check_create(c->data_dir, q, &h, &reached);
+	if (reached && !str_empty(q->node) &&
+	    v_str(c->values, KEY_NODE_NAME) == NULL &&
+	    has_other_name(c->data_dir, q->node))
+		refusal = "this host is already a member under another name; "
+		    "to change that, run \"discoctl cluster rename\"";
+	else if (reached)
 		*state = MEMBERSHIP_REACHED;
 	return xstrdup(refusal != NULL ? refusal : open_cluster_refusal(q, &h));
 }
 
 /* ---- changes ---- */
+
+void
+membership_name_node(struct config *c, const struct control_request *q)
+{
+	const char *name = str_empty(q->node) ? q->hostname : q->node;
+
+	if (v_str(c->values, KEY_NODE_NAME) == NULL && !str_empty(name))
+		str_set(&c->agent.node_name, name);
+}
+
+/* A server keeps its ID and its log.  A client enrolls as a new node. */
+static char *
+rename_node(const struct provision *p, char **moved_to)
+{
+	struct secure_state state;
+	char *error;
+	int lock = -1;
+
+	(void)read_state(p->cfg->data_dir, &state);
+	if (!state.server)
+		error = enroll_in_any_role(p, str_or(state.agent, ""),
+		    moved_to);
+	else if ((error = data_dir_lock(p->cfg->data_dir, &lock)) == NULL)
+		error = secure_rename_server(p);
+	if (lock != -1)
+		close(lock);
+	schema_clear(&secure_state_schema, &state);
+	return error;
+}
 
 static char *
 restore_keys(const struct provision *p, const char *digest)
@@ -237,11 +319,15 @@ membership_apply(const struct provision *p, const struct control_request *q,
 
 	*change = (struct membership_change){
 		.data_dir = xstrdup(p->cfg->data_dir),
-		.joined = q->action == CONTROL_JOIN, .was_secure = h.secure,
+		.joined = q->action != CONTROL_CREATE, .was_secure = h.secure,
 		.was_member = (h.secure && !h.unfinished) || h.log ||
 		    q->knows_server };
-	error = change->joined ? enroll_in_any_role(p, &change->moved_to) :
-	    create(p, q, &change->moved_to);
+	if (q->action == CONTROL_RENAME)
+		error = rename_node(p, &change->moved_to);
+	else if (q->action == CONTROL_JOIN)
+		error = enroll_in_any_role(p, NULL, &change->moved_to);
+	else
+		error = create(p, q, &change->moved_to);
 	if (error != NULL)
 		membership_clear(change);
 	return error;

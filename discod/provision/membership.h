@@ -1,6 +1,6 @@
 /*
- * What "discoctl cluster create" and "discoctl cluster join" do to the data
- * directory.  The configuration is that of config_load_identity().
+ * What "discoctl cluster create", "join" and "rename" do to the data directory.
+ * The configuration is that of config_load_identity().
  *
  * Each function returns NULL, or a message that the caller frees.
  */
@@ -28,6 +28,9 @@ enum membership_state {
 /* Returns why the request is refused.  It changes nothing. */
 char *membership_check(const struct config *, const struct control_request *,
     enum membership_state *);
+
+/* Gives the node the name that the request asks for, unless one is set. */
+void membership_name_node(struct config *, const struct control_request *);
 
 /*
  * Gives the host the credentials that the request asks for, and moves its

@@ -17,11 +17,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/pki/enrollment.h"
+#include "common/pki/identity.h"
 #include "common/pki/x509.h"
 #include "common/privsep/helper.h"
 #include "common/codec/json.h"
@@ -99,13 +101,15 @@ drop_claim(const struct provision *p)
 char *
 secure_store(const char *dir, const struct errand *e)
 {
-	char		*node, *why;
-	struct jw	*jw = jw_new(true);
-	size_t		 len;
+	struct secure_state	 state = e->state;
+	struct jw		*jw = jw_new(true);
+	char			*node, *why;
+	size_t			 len;
 
+	state.node = e->node;
 	xasprintf(&node, "%s%s", str_or(e->certs.cert, ""),
 	    str_or(e->certs.key, ""));
-	schema_json_encode(&secure_state_schema, &e->state, jw);
+	schema_json_encode(&secure_state_schema, &state, jw);
 	if ((why = keep_text(dir, SECURE_CA, e->certs.ca)) == NULL &&
 	    (why = keep_text(dir, SECURE_CA_KEY, e->certs.ca_key)) == NULL &&
 	    (why = keep_text(dir, SECURE_NODE, node)) == NULL)
@@ -311,6 +315,39 @@ secure_renew_cert(const struct provision *p, const struct errand *with)
 	return why == NULL ? 0 : 1;
 }
 
+/* ---- the node's name ---- */
+
+char *
+secure_rename_server(const struct provision *p)
+{
+	struct errand	 e = { .node = xstrdup(p->cfg->agent.node_name) };
+	char		*why = read_own(p, &e);
+
+	if (why == NULL)
+		why = errand_run(p, PROC_RPCD, &e);
+	if (why == NULL)
+		why = errand_run(p, PROC_CATALOGD, &e);
+	if (why == NULL)
+		why = keep_all(p, &e);
+	schema_clear(&errand_schema, &e);
+	return why;
+}
+
+static bool
+is_certified_as(const char *node_pem, const char *name)
+{
+	X509		*x = crt_read(str_or(node_pem, ""));
+	struct identity	 id = { 0 };
+	bool		 same;
+
+	if (x != NULL)
+		identity_from_cert(x, NULL, &id);
+	same = strcasecmp(str_or(id.name, ""), name) == 0;
+	identity_clear(&id);
+	X509_free(x);
+	return same;
+}
+
 /* ---- the list of servers ---- */
 
 /* A join address could otherwise name a program to run. */
@@ -340,6 +377,10 @@ secure_write_servers(const struct provision *p, const struct secure_state *list)
 	    (!are_addresses(&list->join) || !are_addresses(&list->servers)))
 		why = xstrdup("catalogd reported an invalid address");
 	next = e.state;
+	/* Versions before 0.7 did not store the node's name. */
+	if (next.node == NULL &&
+	    is_certified_as(e.held, p->cfg->agent.node_name))
+		next.node = p->cfg->agent.node_name;
 	next.join = list->join;
 	next.servers = list->servers;
 	if (why == NULL &&

@@ -30,6 +30,12 @@ char *secure_store(const char *dir, const struct errand *);
 char *secure_make_claim(const char *dir, struct bytes *);
 
 /*
+ * Gives a server a certificate for the name in the configuration, and stores
+ * that name.  Returns NULL or an error message that the caller frees.
+ */
+char *secure_rename_server(const struct provision *);
+
+/*
  * Replaces the stored addresses of the servers with the members join and
  * servers of the list, unless they are the same.  Logs failures.
  */

@@ -1,6 +1,6 @@
 """
 The hosts and datacenters of the year test, and the clock that they share.  Datacenters are
-built as docs/guides/datacenters.md describes, and have the default lifetimes.
+joined by hand, with a copy of the primary's root, and have the default lifetimes.
 """
 import ctypes
 import json

@@ -20,6 +20,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		text = ticket_text(&t);
 		if (ticket_parse(text, &again, err, sizeof(err)) == -1 ||
 		    again.servers.n != t.servers.n ||
+		    strcmp(again.founds, t.founds) != 0 ||
 		    memcmp(again.secret, t.secret, sizeof(t.secret)) != 0)
 			abort();
 		ticket_clear(&again);

@@ -567,7 +567,8 @@ KINDS = {
     **each(rows(), """GET /v1/agent/services, GET /v1/agent/checks, GET /v1/agent/members,
            GET /v1/disco/checks, GET /v1/disco/degraded, GET /v1/disco/alone,
            GET /v1/disco/unsynced, GET /v1/disco/untold, GET /v1/disco/sidecars,
-           GET /v1/disco/refused"""),
+           GET /v1/disco/refused,
+           GET /v1/disco/services"""),
 
     # Operating the agent and the cluster.
     **each(needs("agent:read"), "GET /v1/agent/version"),
@@ -696,5 +697,5 @@ KINDS = {
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,
            Agent.Maintenance, Agent.CheckRuns, Agent.Untold, Agent.Alone, Agent.Stats,
            Agent.EventFire, Agent.EventList, Agent.Authorize, Agent.Token, Agent.Leaf,
-           Agent.Health, Agent.DNSName, Agent.Sidecars, Agent.RaftRecover"""),
+           Agent.Health, Agent.DNSName, Agent.Sidecars, Agent.Origins, Agent.RaftRecover"""),
 }

@@ -72,6 +72,32 @@ START_TEST(is_good_once_unless_it_says_more)
 }
 END_TEST
 
+START_TEST(creates_only_the_datacenter_that_it_names)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct ticket_use	 u = { .datacenter = DC, .hash = hash1,
+				    .node = S("n1"), .server = true,
+				    .founds = S("dc3") };
+	const char		*wrong = "the ticket is not valid for this "
+				    "datacenter";
+	struct world		 w;
+
+	start(&w);
+	q.ticket.role = S("server");
+	ck_make(&w, q, NULL);
+	ck_error(&w, "Ticket.Use", &ticket_use_schema, &u, wrong);
+	q.ticket.hash = u.hash = hash2;
+	q.ticket.role = S("datacenter");
+	q.ticket.founds = S("dc2");
+	ck_make(&w, q, NULL);
+	ck_error(&w, "Ticket.Use", &ticket_use_schema, &u, wrong);
+	ck_assert_str_eq(use(&w, hash2, "n1", "10.0.0.9:1", true), wrong);
+	u.founds = q.ticket.founds;
+	ck_error(&w, "Ticket.Use", &ticket_use_schema, &u, NULL);
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(hosts_that_come_together_get_all_its_uses_and_no_more)
 {
 	struct ticket_set	 q = new_ticket(hash1);
@@ -327,6 +353,7 @@ START_TEST(nobody_sees_or_writes_it_as_a_key)
 END_TEST
 
 UNIT_MAIN("catalogd_ticket", is_good_once_unless_it_says_more,
+    creates_only_the_datacenter_that_it_names,
     hosts_that_come_together_get_all_its_uses_and_no_more,
     a_host_that_repeats_its_join_is_counted_once,
     a_name_that_no_token_can_have_costs_no_ticket,

@@ -903,7 +903,7 @@ START_TEST(node_and_management_tokens_are_found_without_a_scan)
 	for (unsigned i = 0; i < 50; i++)
 		set_token(&t, i, 1, 1, "");
 	before = store_count_visits(t.w.srv->store);
-	node_token_revoke(t.w.srv, "HOST4");
+	node_token_revoke(t.w.srv, "HOST4", t.w.srv->agent.datacenter);
 	ck_assert_str_eq(rights_admin_secret(t.rights), t.secret);
 	ck_assert_uint_eq(store_count_visits(t.w.srv->store) - before, 2);
 	stage_clear(&t);

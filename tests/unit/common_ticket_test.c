@@ -45,6 +45,26 @@ START_TEST(is_read_as_it_was_written)
 }
 END_TEST
 
+START_TEST(can_name_a_new_datacenter)
+{
+	struct ticket	 t = { .founds = "dc-2" }, back;
+	char		*text, err[128];
+
+	strs_add(&t.servers, "10.0.0.1:8300");
+	text = ticket_text(&t);
+	ck_assert_int_eq(ticket_parse(text, &back, err, sizeof(err)), 0);
+	ck_assert_str_eq(back.founds, "dc-2");
+	ck_assert_uint_eq(back.servers.n, 1);
+	ticket_clear(&back);
+	free(text);
+	t.founds[2] = '.';
+	text = ticket_text(&t);
+	ck_assert_int_eq(ticket_parse(text, &back, err, sizeof(err)), -1);
+	free(text);
+	ticket_clear(&t);
+}
+END_TEST
+
 START_TEST(any_other_character_is_noticed)
 {
 	struct ticket	 t;
@@ -82,5 +102,5 @@ START_TEST(servers_know_the_hash_of_the_secret)
 }
 END_TEST
 
-UNIT_MAIN("common_ticket", is_read_as_it_was_written,
+UNIT_MAIN("common_ticket", is_read_as_it_was_written, can_name_a_new_datacenter,
     any_other_character_is_noticed, servers_know_the_hash_of_the_secret)

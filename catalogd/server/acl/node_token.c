@@ -2,6 +2,7 @@
  * Node tokens.  See node_token.h.
  */
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #include "catalogd/server/acl/acl_int.h"
@@ -9,9 +10,9 @@
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/propose.h"
 #include "common/base/util.h"
+#include "common/pki/ticket.h"
 
-/* The tokens of earlier versions have this text too, so it must not change. */
-#define DESCRIPTION	"Agent token for %s, issued for a ticket"
+#define REPLICATION	"Replication token for %s, issued for a ticket"
 #define AUTHOR		"the leader, because the node has enrolled again"
 
 struct revocation {
@@ -35,7 +36,37 @@ node_token_init(struct acl_token *token, const char *node,
 	identity->node = xstrdup(node);
 	identity->datacenter = xstrdup(datacenter);
 	token->node_identities.set = true;
-	xasprintf(&token->description, DESCRIPTION, node);
+	xasprintf(&token->description, TICKET_TOKEN_TEXT, node);
+}
+
+/* Replication needs acl:write, with which a token can grant itself the rest. */
+void
+node_token_init_replication(struct acl_token *token, const char *datacenter)
+{
+	struct acl_link *policy = VEC_ADD(&token->policies);
+
+	policy->id = xstrdup(ACL_POLICY_MANAGEMENT);
+	token->policies.set = true;
+	xasprintf(&token->description, REPLICATION, datacenter);
+}
+
+const char *
+node_token_owner(const struct server *srv, const char *secret)
+{
+	const struct acl_token *token = str_empty(secret) ? NULL :
+	    store_acl_token(srv->store, secret);
+	const struct acl_node_identity *id;
+	char *description;
+	bool issued;
+
+	if (token == NULL || token->node_identities.n == 0)
+		return NULL;
+	id = token->node_identities.item;
+	xasprintf(&description, TICKET_TOKEN_TEXT, str_or(id->node, ""));
+	issued = strcasecmp(description, str_or(token->description, "")) == 0 &&
+	    strcmp(srv->agent.datacenter, str_or(id->datacenter, "")) == 0;
+	free(description);
+	return issued ? id->node : NULL;
 }
 
 static bool
@@ -51,12 +82,12 @@ add_if_issued(const struct acl_token *token, void *arg)
 }
 
 void
-node_token_revoke(struct server *srv, const char *node)
+node_token_revoke(struct server *srv, const char *node, const char *datacenter)
 {
-	struct revocation r = { .datacenter = srv->agent.datacenter };
+	struct revocation r = { .datacenter = datacenter };
 	struct wbuf w;
 
-	xasprintf(&r.description, DESCRIPTION, node);
+	xasprintf(&r.description, TICKET_TOKEN_TEXT, node);
 	store_each_acl_node_token(srv->store, node, add_if_issued, &r);
 	if (r.entry.ids.n > 0) {
 		wb_init(&w, 0);

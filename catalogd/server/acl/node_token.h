@@ -17,10 +17,20 @@ bool node_token_name_fits(const char *node);
 void node_token_init(struct acl_token *, const char *node,
     const char *datacenter);
 
+/* Does the same for the token with which a new datacenter replicates. */
+void node_token_init_replication(struct acl_token *, const char *datacenter);
+
+/*
+ * Returns the node of this datacenter that received the token with this secret
+ * when it enrolled, or NULL.  The name is valid until the store changes.
+ */
+const char *node_token_owner(const struct server *, const char *secret);
+
 /*
  * Proposes the deletion of the node's tokens; see server_propose().  An entry
  * that the leader proposes afterwards cannot commit before this one.
  */
-void node_token_revoke(struct server *, const char *node);
+void node_token_revoke(struct server *, const char *node,
+    const char *datacenter);
 
 #endif

@@ -12,8 +12,12 @@
 #include "catalogd/server/ca/node_cert.h"
 #include "common/net/ev.h"
 #include "common/pki/identity.h"
+#include "common/pki/x509.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+
+/* The datacenter's first leader replaces it with one that it renews. */
+#define FIRST_INTERMEDIATE_S	(30 * 24 * 3600ll)
 
 uint64_t
 grant_serial(void)
@@ -46,6 +50,39 @@ grant_root(struct secure_state *s, struct secure_certs *c, char *err,
 	str_set(&c->ca_key, ca.key);
 	ca_clear(&ca);
 	return 0;
+}
+
+int
+grant_intermediate(const struct secure_state *s, struct secure_certs *c,
+    char *err, size_t errlen)
+{
+	struct ca		 root = { c->ca, c->ca_key }, made = { 0 };
+	struct ca_terms		 t = {
+		.cluster = str_or(s->cluster, ""), .serial = grant_serial(),
+		.now_s = now_s(), .life_s = FIRST_INTERMEDIATE_S
+	};
+	struct ca_request	 q = { 0 };
+	char			*csr = NULL, *chain;
+	int			 rc = -1;
+
+	if (ca_check(&root, err, errlen) == -1)
+		(void)strlcpy(err, "this datacenter does not have the root's "
+		    "key; run \"discoctl tls rotate\" in it", errlen);
+	else if (ca_intermediate_request(t.cluster, s->datacenter, &made.key,
+	    &csr, err, errlen) == 0 &&
+	    ca_intermediate_read(csr, t.cluster, &q, err, errlen) == 0)
+		rc = ca_intermediate_sign(&root, &q, &t, &made.cert, err,
+		    errlen);
+	if (rc == 0) {
+		chain = ca_certs_only(c->ca_key);
+		crt_key_free(c->ca_key);
+		xasprintf(&c->ca_key, "%s%s%s", made.key, made.cert, chain);
+		free(chain);
+	}
+	ca_request_clear(&q);
+	ca_clear(&made);
+	free(csr);
+	return rc;
 }
 
 static bool

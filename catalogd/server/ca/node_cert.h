@@ -24,6 +24,13 @@ int grant_root(struct secure_state *, struct secure_certs *, char *err,
  */
 int grant_sign(const struct secure_state *, struct secure_certs *,
     const char *node, bool server, const char *csr, char *err, size_t errlen);
+/*
+ * Replaces the root's key in certs with the key and the certificate of a new
+ * intermediate CA for that state's datacenter.  Returns 0, or -1 with a line in
+ * err.
+ */
+int grant_intermediate(const struct secure_state *, struct secure_certs *,
+    char *err, size_t errlen);
 /* Is it a request that grant_sign() takes?  Else a line in err. */
 bool grant_fits(const struct secure_state *, const char *node, const char *csr,
     char *err, size_t errlen);

@@ -11,10 +11,16 @@
 /* Every agent, disco's or Consul's, registers its node with this key. */
 #define AGENT_META	"consul-network-segment"
 
+bool
+member_meta_is_agents(const struct strmap *meta)
+{
+	return strmap_get(meta, AGENT_META) != NULL;
+}
+
 static bool
 registered_by_agent(const struct node *n)
 {
-	return strmap_get(&n->meta, AGENT_META) != NULL;
+	return member_meta_is_agents(&n->meta);
 }
 
 /* Returns true if the node has the service that the leader gives a server. */

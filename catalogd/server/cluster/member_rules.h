@@ -7,8 +7,11 @@
 #ifndef CATALOGD_SERVER_CLUSTER_MEMBER_RULES_H
 #define CATALOGD_SERVER_CLUSTER_MEMBER_RULES_H
 
+#include <stdbool.h>
+
 struct member;
 struct server;
+struct strmap;
 
 enum member_action {
 	ACTION_NONE,
@@ -35,5 +38,8 @@ enum member_action {
 
 /* Returns what the leader does to the node that has the member's name. */
 enum member_action member_action(const struct server *, const struct member *);
+
+/* Returns true if this metadata of a node comes from its agent. */
+bool member_meta_is_agents(const struct strmap *);
 
 #endif

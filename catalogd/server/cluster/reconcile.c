@@ -220,8 +220,8 @@ propose_deregister(struct server *srv, const char *node, const char *service,
 	wb_free(&w);
 }
 
-static void
-deregister_node(struct server *srv, const char *node, const char *why)
+void
+leader_deregister_node(struct server *srv, const char *node, const char *why)
 {
 	if (store_node(srv->store, node) == NULL)
 		return;
@@ -248,14 +248,28 @@ was_replaced(const struct server *srv, const struct member *m,
 	return who == WHO_RECREATED || who == WHO_NAMESAKE;
 }
 
+/*
+ * The clone of an enrolled host has the original's name and token too.  Gossip
+ * tells it from a host that has moved, whose old address no longer replies.
+ */
+static bool
+is_from_clone(const struct server *srv, const struct register_request *req,
+    const struct node *n, const struct member *m)
+{
+	return !str_empty(srv->conf.certs.ca_key) &&
+	    member_meta_is_agents(&req->node_meta) && member_matches(m, n) &&
+	    strcmp(str_or(req->address, ""), str_or(n->address, "")) != 0;
+}
+
 const char *
 leader_id_holder(const struct server *srv, const struct register_request *req)
 {
 	const struct node *n = store_node_with_id(srv->store, req->id);
 	const struct member_row *row;
 
-	if (n == NULL || strcasecmp(n->node, req->node) == 0 ||
-	    (row = member_find(srv, n->node)) == NULL)
+	if (n == NULL || (row = member_find(srv, n->node)) == NULL ||
+	    (strcasecmp(n->node, req->node) == 0 &&
+	    !is_from_clone(srv, req, n, &row->m)))
 		return NULL;
 	return row->m.status == MEMBER_ALIVE &&
 	    strcasecmp(tag(&row->m, "id"), req->id) == 0 ? row->m.name : NULL;
@@ -286,7 +300,7 @@ reconcile_alive(struct server *srv, const struct member *m)
 
 	if (was_replaced(srv, m, n)) {
 		/* It is registered once that is applied: see below. */
-		deregister_node(srv, m->name,
+		leader_deregister_node(srv, m->name,
 		    "replaced by another host with the same name");
 		return;
 	}
@@ -342,7 +356,7 @@ reconcile_open(struct server *srv, const struct member *m)
 	case MEMBER_LEFT:
 	case MEMBER_NONE:
 		if (!is_self(srv, m))
-			deregister_node(srv, m->name,
+			leader_deregister_node(srv, m->name,
 			    m->status == MEMBER_LEFT ? "left" : "reaped");
 		break;
 	case MEMBER_LEAVING:
@@ -424,7 +438,7 @@ expire(struct server *srv, struct member_row *row, uint64_t limit_ms,
 	if (row->silent_ms == 0)
 		row->silent_ms = now;
 	if (now - row->silent_ms >= limit_ms) {
-		deregister_node(srv, row->m.name, why);
+		leader_deregister_node(srv, row->m.name, why);
 		return;
 	}
 	set_serf_health(srv, &row->m, false);
@@ -461,7 +475,7 @@ reconcile_guarded(struct server *srv, struct member_row *row)
 		    "missing from gossip for 72 hours");
 		break;
 	case ACTION_REMOVE:
-		deregister_node(srv, m->name, "left");
+		leader_deregister_node(srv, m->name, "left");
 		break;
 	case ACTION_RELEASE:
 		propose_deregister(srv, m->name, NULL, SERF_HEALTH,
@@ -612,7 +626,7 @@ reconcile_row(struct server *srv, struct member_row *row)
 		return;
 	}
 	if (member_find(srv, row->m.name) == row)
-		deregister_node(srv, row->m.name,
+		leader_deregister_node(srv, row->m.name,
 		    "missing from gossip for 72 hours");
 	member_drop(srv, row);
 }

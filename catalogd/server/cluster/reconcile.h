@@ -37,7 +37,8 @@ void server_addresses(const struct server *, struct strs *gossip,
     struct strs *rpc);
 /*
  * Returns the name of a live member that already has the registration's node ID
- * under another name (borrowed), or NULL.
+ * under another name or, in a secure cluster, at another address.  The name is
+ * borrowed.  Returns NULL if there is none.
  */
 const char *leader_id_holder(const struct server *,
     const struct register_request *);
@@ -63,5 +64,8 @@ void leader_applied(struct server *, const struct changes *);
 void leader_restoring(struct server *);
 /* Call this after a restore, which may have brought another cluster's nodes. */
 void leader_restored(struct server *);
+
+/* Proposes the removal of a node, if the catalog has it.  why is logged. */
+void leader_deregister_node(struct server *, const char *node, const char *why);
 
 #endif

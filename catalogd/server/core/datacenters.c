@@ -7,6 +7,7 @@
 #include <bsd/sys/queue.h>
 
 #include "catalogd/server/core/datacenters.h"
+#include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
 #include "common/response/rtt.h"
@@ -14,6 +15,7 @@
 struct wan_server {
 	TAILQ_ENTRY(wan_server)	 entry;
 	char			*name, *dc;
+	char			 address[ADDR_TEXT_MAX];	/* or "" */
 	bool			 seen;		/* in the list being told */
 };
 
@@ -88,6 +90,7 @@ void
 datacenters_member(struct datacenters *d, const struct member *m)
 {
 	const char		*role, *dc;
+	struct sockaddr_storage	 ss;
 	struct wan_server	*s;
 
 	if (!m->wan || str_empty(m->name))
@@ -108,6 +111,8 @@ datacenters_member(struct datacenters *d, const struct member *m)
 		TAILQ_INSERT_TAIL(&d->servers, s, entry);
 	}
 	str_set(&s->dc, dc);
+	if (addr_parse(str_or(m->addr, ""), (uint16_t)m->port, &ss) == 0)
+		(void)addr_text(&ss, s->address, sizeof(s->address));
 	s->seen = true;
 }
 
@@ -134,6 +139,16 @@ static int
 text_cmp(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void
+datacenters_own_addresses(const struct datacenters *d, struct strs *out)
+{
+	const struct wan_server	*s;
+
+	TAILQ_FOREACH(s, &d->servers, entry)
+		if (strcmp(s->dc, d->own) == 0 && s->address[0] != '\0')
+			strs_add(out, s->address);
 }
 
 void

@@ -20,6 +20,8 @@ void datacenters_member(struct datacenters *, const struct member *);
 const char *datacenters_own(const struct datacenters *);
 /* Is there one of that name?  Before the first whole list: it may be. */
 bool datacenters_known(const struct datacenters *, const char *name);
+/* Adds the gossip addresses of this datacenter's servers in the WAN pool. */
+void datacenters_own_addresses(const struct datacenters *, struct strs *);
 /* Their names, sorted.  strs_clear() them. */
 void datacenters_names(const struct datacenters *, struct strs *);
 /*

@@ -7,6 +7,9 @@
  *	the leader confirms the credential -> the gossip key -> a new token
  *	    -> the certificate -> the response
  *
+ * The first server of a new datacenter gets the key of the WAN pool, a token for
+ * replication as well, and an intermediate CA instead of the root's key.
+ *
  * Any error ends the call.  After a failure in a later step, the host can
  * repeat the call with the same ticket (catalogd/server/rpc/ticket_receipt.h).
  */
@@ -44,6 +47,14 @@ step_now(const struct gossip_call *c)
 	return order_step(order_of(conf_of(c)->secure.order));
 }
 
+/* Returns the datacenter that the host will be in. */
+static char *
+datacenter_of(const struct gossip_call *c)
+{
+	return str_empty(c->guest->q.founds) ? conf_of(c)->secure.datacenter :
+	    c->guest->q.founds;
+}
+
 /* ---- steps, the last first ---- */
 
 /*
@@ -61,6 +72,31 @@ add_replication(const struct gossip *g, struct secure_state *state)
 	str_set(&state->replication,
 	    g->remote.replication_token(g->remote.arg));
 	state->replicate_tokens = g->conf->acl.replicate_tokens;
+	strs_copy(&state->join_wan, &g->conf->secure.join_wan);
+}
+
+/* Fills in the cluster that the host joins.  Returns -1 with a line in err. */
+static int
+add_cluster(struct gossip_call *c, char *err, size_t errlen)
+{
+	const struct secure_state	*own = &conf_of(c)->secure;
+	struct guest			*x = c->guest;
+	struct secure_state		*state = &x->a.state;
+
+	str_set(&state->datacenter, datacenter_of(c));
+	str_set(&state->primary, own->primary);
+	str_set(&state->domain, own->domain);
+	str_set(&state->cluster, own->cluster);
+	if (!str_empty(x->q.founds)) {
+		str_set(&state->primary, datacenters_own(c->g->dcs));
+		state->replicate_tokens = true;
+		datacenters_own_addresses(c->g->dcs, &state->join_wan);
+		return grant_intermediate(state, &x->a.certs, err, errlen);
+	}
+	if (x->q.server)
+		add_replication(c->g, state);
+	c->g->remote.servers(&state->join, &state->servers, c->g->remote.arg);
+	return 0;
 }
 
 static void
@@ -71,7 +107,8 @@ give(struct gossip_call *c)
 	char				 err[512];
 
 	schema_copy(&secure_certs_schema, &x->a.certs, &conf->certs);
-	if (grant_sign(&conf->secure, &x->a.certs, x->q.node, x->q.server,
+	if (add_cluster(c, err, sizeof(err)) == -1 ||
+	    grant_sign(&x->a.state, &x->a.certs, x->q.node, x->q.server,
 	    x->q.csr, err, sizeof(err)) == -1) {
 		c->error = xstrdup(err);
 		return;
@@ -87,15 +124,18 @@ give(struct gossip_call *c)
 		str_set(&x->a.state.agent, conf->secure.agent);
 		str_set(&x->a.state.master, conf->secure.master);
 	}
-	str_set(&x->a.state.datacenter, conf->secure.datacenter);
-	str_set(&x->a.state.primary, conf->secure.primary);
-	str_set(&x->a.state.domain, conf->secure.domain);
-	str_set(&x->a.state.cluster, conf->secure.cluster);
-	if (x->q.server)
-		add_replication(c->g, &x->a.state);
-	c->g->remote.servers(&x->a.state.join, &x->a.state.servers,
-	    c->g->remote.arg);
 	schema_encode(&ticket_joined_schema, &x->a, &c->reply);
+}
+
+/* Returns where the secret of the next token belongs, or NULL if none is due. */
+static char **
+missing_token(struct guest *x)
+{
+	if (x->grant.new_token && x->a.state.agent == NULL)
+		return &x->a.state.agent;
+	if (!str_empty(x->q.founds) && x->a.state.replication == NULL)
+		return &x->a.state.replication;
+	return NULL;
 }
 
 static void
@@ -110,12 +150,10 @@ on_token(enum call_status status, const char *error, const uint8_t *body,
 		    &error) == -1)
 			c->error = xstrdup(error);
 		else {
-			str_set(&c->guest->a.state.agent, t.secret);
+			str_set(missing_token(c->guest), str_or(t.secret, ""));
 			schema_clear(&acl_token_schema, &t);
-			give(c);
 		}
 	}
-	c->step = STEP_END;
 	gossip_run(c);
 }
 
@@ -127,7 +165,12 @@ make_token(struct gossip_call *c)
 		.create = true, .token = gossip_admin_token(c)
 	};
 
-	node_token_init(&q.acl, c->guest->q.node, q.datacenter);
+	if (c->guest->a.state.agent == NULL)
+		node_token_init(&q.acl, c->guest->q.node,
+		    str_empty(c->guest->q.founds) ? q.datacenter :
+		    c->guest->q.founds);
+	else
+		node_token_init_replication(&q.acl, c->guest->q.founds);
 	gossip_ask_servers(c, "ACL.TokenSet", &acl_token_set_schema, &q,
 	    on_token);
 	schema_clear(&acl_token_schema, &q.acl);
@@ -145,7 +188,8 @@ proceed(struct gossip_call *c)
 	bool			 all = grant->check == JOIN_CHECK_TICKET &&
 				    step_now(c) != STEP_KEYS;
 	char			 list[] = "list", own[] = "own";
-	struct gossip_keyring	 k = { .operation = all ? list : own };
+	struct gossip_keyring	 k = { .operation = all ? list : own,
+				    .wan = !str_empty(c->guest->q.founds) };
 
 	if (grant->secrets)
 		gossip_step(c, "Gossip.Keyring", &gossip_keyring_schema, &k,
@@ -234,6 +278,7 @@ use(struct gossip_call *c)
 		.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs),
 		.node = x->q.node, .server = x->q.server, .from = c->from,
 		.member = x->grant.check == JOIN_CHECK_ROSTER,
+		.founds = x->q.founds, .former_token = x->q.token,
 		.token = gossip_admin_token(c)
 	};
 	char			 ticket[TICKET_HASH_TEXT] = "";
@@ -274,6 +319,30 @@ join_got(struct gossip_call *c, const char *error, const uint8_t *body,
 		schema_clear(&keyring_response_schema, &k);
 }
 
+/* Returns why the host cannot create its datacenter, or NULL.  Free it. */
+static char *
+check_new_datacenter(const struct gossip_call *c, bool acl)
+{
+	const struct ticket_join	*q = &c->guest->q;
+	char				*error = NULL;
+
+	if (!q->server || q->secret.n != TICKET_SECRET_LEN ||
+	    !ticket_datacenter_fits(q->founds))
+		return xstrdup("a new datacenter needs a server and a ticket");
+	if (!acl || step_now(c) != STEP_CLOSED)
+		return xstrdup("the primary datacenter is still being secured; "
+		    "finish that with \"discoctl secure\"");
+	if (!c->g->wan)
+		return xstrdup("the primary's server is not in the WAN pool; "
+		    "set ports.serf_wan there");
+	if (datacenters_known(c->g->dcs, q->founds))
+		xasprintf(&error, "the datacenter %s already exists; add a "
+		    "server with a ticket from there, or remove its lost "
+		    "servers with \"discoctl force-leave NODE.%s\"", q->founds,
+		    q->founds);
+	return error;
+}
+
 /* Returns true if the call waits for a step, or false if it is over. */
 static bool
 start(struct gossip_call *c)
@@ -286,6 +355,9 @@ start(struct gossip_call *c)
 		.acl = c->g->rights != NULL && rights_enabled(c->g->rights)
 	};
 
+	if (!str_empty(x->q.founds) &&
+	    (c->error = check_new_datacenter(c, facts.acl)) != NULL)
+		return false;
 	if ((c->error = join_decide(&x->q, &facts, &x->grant)) != NULL)
 		return false;
 	if (!x->grant.certificate) {
@@ -309,10 +381,9 @@ join_run(struct gossip_call *c)
 		c->step = STEP_LAN;
 		return start(c);
 	}
-	if (c->step == STEP_END)
+	if (c->error != NULL)
 		return false;
-	c->step = STEP_END;
-	if (c->guest->grant.new_token) {
+	if (missing_token(c->guest) != NULL) {
 		make_token(c);
 		return true;
 	}
@@ -335,9 +406,12 @@ join_take(struct gossip_call *c, const uint8_t *body, size_t len)
 		c->error = xstrdup("this server does not accept tickets "
 		    "because its cluster is not secure; run \"discoctl "
 		    "secure\" first");
-	else if (!grant_fits(&conf_of(c)->secure, str_or(x->q.node, ""),
-	    str_or(x->q.csr, ""), err, sizeof(err)))
-		c->error = xstrdup(err);
+	else {
+		str_set(&x->a.state.datacenter, datacenter_of(c));
+		if (!grant_fits(&x->a.state, str_or(x->q.node, ""),
+		    str_or(x->q.csr, ""), err, sizeof(err)))
+			c->error = xstrdup(err);
+	}
 }
 
 void

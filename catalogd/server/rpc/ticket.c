@@ -15,6 +15,8 @@
 #include <strings.h>
 
 #include "catalogd/server/acl/node_token.h"
+#include "catalogd/server/acl/validate.h"
+#include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/members.h"
@@ -101,7 +103,15 @@ wrong_with(const struct ticket_row *t)
 {
 	if (!is_hash(t->hash))
 		return "a ticket requires the SHA-256 hash of its secret";
-	if (strcmp(t->role, "client") != 0 && strcmp(t->role, "server") != 0)
+	if (strcmp(t->role, "datacenter") == 0 || !str_empty(t->founds)) {
+		if (strcmp(t->role, "datacenter") != 0 || t->uses != 1)
+			return "a ticket for a new datacenter must have the "
+			    "role datacenter, and can be used only once";
+		if (!ticket_datacenter_fits(str_or(t->founds, "")))
+			return "a datacenter's name must consist of lower-case "
+			    "letters, digits, '-' and '_'";
+	} else if (strcmp(t->role, "client") != 0 &&
+	    strcmp(t->role, "server") != 0)
 		return "a ticket's role must be client or server";
 	if (t->uses < 1 || t->uses > USES_MAX)
 		return "a ticket must be valid for 1 to 10000 hosts";
@@ -115,6 +125,18 @@ wrong_with(const struct ticket_row *t)
 	if (!str_empty(t->node) && t->uses > 1)
 		return "a ticket for a named node can be used only once";
 	return NULL;
+}
+
+static const char *
+wrong_datacenter(const struct server *srv, const char *founds)
+{
+	if (str_empty(founds))
+		return NULL;
+	if (!acl_primary(srv))
+		return "only the primary datacenter issues tickets for new "
+		    "datacenters";
+	return strcmp(founds, srv->agent.datacenter) != 0 ? NULL :
+	    "this datacenter has that name; choose another for the new one";
 }
 
 struct tidying {
@@ -150,7 +172,8 @@ make_ticket(struct server *srv, struct ticket_row *t, struct wbuf *entry,
 		str_set(&t->role, "client");
 	t->uses = t->uses == 0 ? 1 : t->uses;
 	t->lasts = t->lasts == 0 ? LASTS_NS : t->lasts;
-	if ((why = wrong_with(t)) != NULL) {
+	if ((why = wrong_with(t)) != NULL ||
+	    (why = wrong_datacenter(srv, t->founds)) != NULL) {
 		reply_error(r, "%s", why);
 		return;
 	}
@@ -276,6 +299,8 @@ is_within(const char *network, const char *from)
 static const char *
 command_for(const struct ticket_row *t)
 {
+	if (!str_empty(t->founds))
+		return "discoctl ticket -secondary=DATACENTER";
 	return strcmp(t->role, "server") == 0 ? "discoctl ticket -server" :
 	    "discoctl ticket";
 }
@@ -285,7 +310,7 @@ static bool
 is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
     struct reply *r)
 {
-	bool server = strcmp(t->role, "server") == 0;
+	bool server = strcmp(t->role, "client") != 0;
 
 	if (gotime_ns(&t->expires) <= ev_wall_ns())
 		reply_error(r, "the ticket has expired; create a new one with "
@@ -298,6 +323,8 @@ is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
 		reply_error(r, "the ticket has been used, most recently by %s; "
 		    "create a new one with \"%s\"", str_or(t->by, "?"),
 		    command_for(t));
+	else if (strcmp(str_or(t->founds, ""), str_or(q->founds, "")) != 0)
+		reply_error(r, "the ticket is not valid for this datacenter");
 	else if (server != q->server)
 		reply_error(r,
 		    ERR_TICKET_ROLE "%s; start discod %s -server", t->role,
@@ -355,6 +382,8 @@ name_is_free(const struct server *srv, const struct ticket_row *t,
 
 	if (!node_token_name_fits(node))
 		reply_error(r, BAD_NAME);
+	else if (!str_empty(t->founds))
+		return true;	/* the new datacenter has no nodes yet */
 	else if (named && is_taken(srv, node))
 		reply_error(r, "the node named %s " ERR_NODE_STILL_ALIVE "; "
 		    "stop its agent first", node);
@@ -377,6 +406,28 @@ name_is_free(const struct server *srv, const struct ticket_row *t,
 	return r->error == NULL;
 }
 
+/*
+ * Removes the node and the token of the name that a host gives up.  If that node
+ * is still alive, the host may be its clone, and the reply says so.
+ */
+static bool
+retire_former_name(struct server *srv, const struct ticket_use *q,
+    struct reply *r)
+{
+	char *former = xstrdup(node_token_owner(srv, q->former_token));
+
+	if (former != NULL && is_taken(srv, former))
+		reply_error(r, "the node named %s " ERR_NODE_STILL_ALIVE "; if "
+		    "this host is its clone, use \"discoctl cluster join\"",
+		    former);
+	else if (former != NULL && !is_raft_server(srv, former)) {
+		leader_deregister_node(srv, former, "renamed");
+		node_token_revoke(srv, former, srv->agent.datacenter);
+	}
+	free(former);
+	return r->error == NULL;
+}
+
 /* Counts the host, and revokes the tokens of earlier hosts with its name. */
 static void
 admit(struct server *srv, const struct ticket_use *q, struct ticket_row *t,
@@ -392,7 +443,8 @@ admit(struct server *srv, const struct ticket_use *q, struct ticket_row *t,
 	op->row.index = index;
 	receipt_add(srv->store, q, &c);
 	write_change(srv, &c, entry);
-	node_token_revoke(srv, q->node);
+	node_token_revoke(srv, q->node, str_empty(t->founds) ?
+	    srv->agent.datacenter : t->founds);
 	log_info("ticket %.8s: used by node %s at %s", t->hash, q->node,
 	    str_or(q->from, "?"));
 }
@@ -419,7 +471,8 @@ ticket_use_write(struct server *srv, void *arg, struct wbuf *entry,
 	else if (str_empty(q->node))
 		reply_error(r, "missing node name");
 	else if (is_good(&t, q, repeated, r) &&
-	    name_is_free(srv, &t, q->node, r)) {
+	    name_is_free(srv, &t, q->node, r) &&
+	    retire_former_name(srv, q, r)) {
 		t.used += repeated ? 0 : 1;
 		admit(srv, q, &t, index, entry);
 	}

@@ -1,0 +1,140 @@
+/*
+ * The configuration file of an installed service.  See service_file.h.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discoctl/setup/service_file.h"
+
+/* The agent reads it after the files of all services. */
+#define MESH_FILE	"services-mesh.json"
+#define MESH_TEXT	"{ \"connect\": { \"proxyd\": true } }\n"
+#define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
+			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+bool
+service_file_open(struct service_file *f, struct local_agent *agent,
+    const char *dir, const char *name)
+{
+	struct answer self;
+	char why[256];
+	size_t len;
+
+	f->agent = agent;
+	if (name[strspn(name, NAME_CHARS)] != '\0')
+		return local_agent_fail(agent, "the name must consist of "
+		    "letters, digits, '-', '_' and '.'");
+	dir = str_or(dir, CONFIG_DIR);
+	xasprintf(&f->path, "%s/service-%s.json", dir, name);
+	xasprintf(&f->mesh_path, "%s/" MESH_FILE, dir);
+	if ((f->previous = file_read(f->path, CONFIG_FILE_MAX, &len)) != NULL)
+		f->tree = json_parse(f->previous, len, why, sizeof(why));
+	else if (errno != ENOENT)
+		return local_agent_fail(agent, "cannot read %s: %s", f->path,
+		    strerror(errno));
+	if (request(agent->ctl, "GET", "/v1/agent/self", NULL, agent->what,
+	    &self) == -1)
+		return false;
+	f->node = escape(text_of(json_get(self.json, "Config"), "NodeName"));
+	answer_free(&self);
+	return true;
+}
+
+/* The agent ignores the temporary file, whose name begins with a dot. */
+static int
+write_file(const char *path, const char *text, uid_t owner)
+{
+	const char *base = strrchr(path, '/') + 1;
+	char *hidden, *temporary;
+	int rc = -1, error;
+
+	if (text == NULL)
+		return file_remove(path);
+	xasprintf(&hidden, "%.*s.%s", (int)(base - path), path, base);
+	temporary = file_write_temp(hidden, text, strlen(text), 0600);
+	if (temporary != NULL && lchown(temporary, owner, (gid_t)-1) == 0 &&
+	    rename(temporary, path) == 0)
+		rc = file_sync_dir_of(path);
+	error = errno;
+	if (rc == -1 && temporary != NULL)
+		(void)unlink(temporary);
+	free(temporary);
+	free(hidden);
+	errno = error;
+	return rc;
+}
+
+static bool
+change_file(const struct service_file *f, const char *path, const char *text)
+{
+	return write_file(path, text, f->agent->owner) == 0 ||
+	    local_agent_fail(f->agent, "cannot %s %s: %s",
+	    text != NULL ? "write" : "remove", path, strerror(errno));
+}
+
+bool
+service_file_replace(struct service_file *f, const char *text, bool mesh)
+{
+	/* Version 0.6 put this key into the file of each meshed service. */
+	const struct json *proxyd = json_get(json_get(f->tree, "connect"),
+	    "proxyd");
+
+	if ((mesh || (proxyd != NULL && proxyd->truth)) &&
+	    access(f->mesh_path, F_OK) == -1) {
+		if (!change_file(f, f->mesh_path, MESH_TEXT))
+			return false;
+		f->mesh_created = true;
+	}
+	return change_file(f, f->path, text);
+}
+
+static bool
+reload(struct ctl *c, const char *what)
+{
+	struct answer response;
+	int rc = request(c, "PUT", "/v1/agent/reload", NULL, what, &response);
+
+	answer_free(&response);
+	return rc == 0;
+}
+
+bool
+service_file_reload(const struct service_file *f)
+{
+	return reload(f->agent->ctl, f->agent->what);
+}
+
+void
+service_file_roll_back(struct service_file *f)
+{
+	if (change_file(f, f->path, f->previous) && f->mesh_created)
+		(void)change_file(f, f->mesh_path, NULL);
+	local_agent_release(f->agent);
+	(void)reload(f->agent->ctl, NULL);
+}
+
+bool
+service_file_read_catalog(const struct service_file *f, struct answer *node)
+{
+	char *path;
+	int rc;
+
+	xasprintf(&path, "/v1/catalog/node/%s?consistent", f->node);
+	rc = request(f->agent->ctl, "GET", path, NULL, NULL, node);
+	free(path);
+	return rc == 0;
+}
+
+void
+service_file_close(struct service_file *f)
+{
+	json_free(f->tree);
+	free(f->path);
+	free(f->previous);
+	free(f->mesh_path);
+	free(f->node);
+}
