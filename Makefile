@@ -120,9 +120,9 @@ LIBS_checkd   = -lcurl -lidn2 -lnghttp2 -lssl -lcrypto
 LIBS_dnsd     = -lunbound
 LIBS_apid     = -lmicrohttpd -lgnutls -lm -lz
 LIBS_execd    =
-LIBS_proxyd   = -lgnutls
+LIBS_proxyd   = -lgnutls -lnghttp2
 LIBS_dockd    =
-LIBS_discoctl = -lcurl -lgnutls -lpthread -lcrypto -lz
+LIBS_discoctl = -lcurl -lgnutls -lnghttp2 -lpthread -lcrypto -lz
 LIBS_discocloud = -lexpat -lyaml -lcrypto
 # Only the program gets this, so a unit test or fuzzer that could connect does not link.
 MAIN_LIBS_discocloud = -lcurl

@@ -8,6 +8,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/credentials.h"
@@ -297,6 +298,18 @@ check_transparent(const struct catalogd *c)
 }
 
 static void
+check_exposed(const struct catalogd *c)
+{
+	struct local_service *s;
+
+	RB_FOREACH(s, local_services, &c->agent->services)
+		if (!s->deleted && agent_exposed_is_inactive(s))
+			condition_set(CONDITION_EXPOSE_INACTIVE, s->svc.id,
+			    "It was registered before this agent could serve "
+			    "them.");
+}
+
+static void
 check_sidecars(const struct catalogd *c)
 {
 	struct proxy_status		 status;
@@ -304,6 +317,7 @@ check_sidecars(const struct catalogd *c)
 	size_t				 i;
 
 	ports_each_conflict(c->agent->ports, on_conflict, NULL);
+	check_exposed(c);
 	if (c->sidecars == NULL)
 		check_other_proxies(c);
 	else

@@ -254,6 +254,16 @@ const struct command commands[] = {
 	  "discoctl connect proxy -sidecar-for=web\n"
 	  "discoctl connect proxy -service=web -upstream=db:9191\n",
 	  cmd_connect_proxy },
+	{ "connect redirect-traffic", TASK_MESH, CMD_HTTP | CMD_NS,
+	  "[options]",
+	  "Send a network namespace's traffic through its sidecar",
+	  "Installs iptables rules that redirect the inbound and outbound TCP "
+	  "connections of a network namespace to a transparent sidecar. It "
+	  "replaces its earlier rules, and changes nothing if it fails. Run it "
+	  "as root, and never in the host's own namespace.",
+	  "discoctl connect redirect-traffic -netns=/run/netns/web "
+	  "-proxy-uid=101 -proxy-id=web-sidecar-proxy\n",
+	  cmd_connect_redirect },
 	{ "connect sidecar", TASK_MESH, 0,
 	  "-c FILE [options]",
 	  "Run the mesh proxy from a bootstrap file",

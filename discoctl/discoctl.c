@@ -18,6 +18,7 @@
 #include "discoctl/help.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/progress.h"
+#include "discoctl/proxy/cmd.h"
 
 static bool
 is_option(const char *arg, const char *name)
@@ -63,6 +64,8 @@ main(int argc, char **argv)
 	memset(&ctl, 0, sizeof(ctl));
 	slash = strrchr(argv[0], '/');
 	ctl.prog = slash == NULL ? argv[0] : slash + 1;
+	if (strcmp(ctl.prog, "consul-cni") == 0)
+		return cni_main();
 	if (strcmp(ctl.prog, "consul") != 0)
 		ctl.prog = "discoctl";
 

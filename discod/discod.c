@@ -38,6 +38,7 @@
 #include "discod/save.h"
 #include "discod/sd_notify.h"
 #include "discod/self_check.h"
+#include "discod/sidecar_bind.h"
 #include "discod/socket_acl.h"
 #include "discod/standby.h"
 #include "discod/start.h"
@@ -204,6 +205,7 @@ clear(struct parent *p)
 	takeover_clear(p);
 	listen_close(p);
 	dirs_remove(p);
+	sidecar_bind_stop(p);
 	watchdog_free(p);
 	node_conditions_free(p);
 	self_check_free(p);

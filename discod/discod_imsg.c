@@ -354,7 +354,7 @@ on_message(struct kid *k, const struct imsg *m)
 		engine_dial(p->cfg.engine, m);
 		break;
 	case IMSG_BIND:
-		sidecar_bind(k->ipc, m);
+		sidecar_bind(k, m);
 		break;
 	case IMSG_CALL:
 		if (k->proc == PROC_APID)

@@ -187,6 +187,9 @@ struct parent {
 	/* address.c */
 	struct address_watch	*address_watch;	/* or NULL */
 
+	/* sidecar_bind.c */
+	struct writer		*socket_writer;	/* It is NULL until needed. */
+
 	/* control.c */
 	struct control		*control;
 	bool			 restart;	/* after the daemons stop */

@@ -72,16 +72,12 @@ on_timer(void *arg)
 }
 
 static void
-request_socket(const char *id, const char *address, void *arg)
+request_socket(const struct sidecar_socket *request, void *arg)
 {
-	struct proxyd		*p = arg;
-	struct sidecar_socket	 request = { 0 };
+	struct proxyd *p = arg;
 
-	str_set(&request.id, id);
-	str_set(&request.address, address);
 	ipc_send_schema(child_parent(p->child), IMSG_BIND, 0,
-	    &sidecar_socket_schema, &request);
-	schema_clear(&sidecar_socket_schema, &request);
+	    &sidecar_socket_schema, request);
 }
 
 static void

@@ -47,16 +47,8 @@ PROXY_UID=101
 # redirect_traffic NODE [PORT]: sends the host's outbound TCP connections to a transparent
 # sidecar, except for those to loopback and to the servers' ports.
 redirect_traffic() {
-	local rule
-	while read -r rule; do
-		# shellcheck disable=SC2086
-		on "$1" iptables -t nat -A OUTPUT -p tcp $rule || return
-	done <<-RULES
-		-m owner --uid-owner $PROXY_UID -j RETURN
-		-d 127.0.0.1 -j RETURN
-		--dport 8300:8302 -j RETURN
-		-j REDIRECT --to-ports ${2:-15001}
-	RULES
+	ctl "$1" connect redirect-traffic -proxy-uid $PROXY_UID -proxy-outbound-port "${2:-15001}" \
+	    -exclude-outbound-port 8300:8302 -proxy-inbound-port 21000 -exclude-inbound-port 1:65535
 }
 # transparent_sidecar NODE LOG OPTION...: runs "connect proxy" as that user.  The test's
 # hosts have no default route, so this adds one for the virtual addresses.

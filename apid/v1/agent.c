@@ -272,6 +272,7 @@ ep_agent_service(struct request *r)
 		return;
 	str_set(&q.id, r->tail);
 	str_set(&q.hash, params_get(&r->params, "hash"));
+	q.exposed = params_get(&r->params, "exposed") != NULL;
 	q.wait = o.wait_ns > 0 ? o.wait_ns : AGENT_WAIT_NS;
 	if (most > 0 && q.wait > most)
 		q.wait = most;

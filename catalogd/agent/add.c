@@ -10,6 +10,7 @@
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/check_state.h"
 #include "catalogd/agent/defaults.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/agent/remembered.h"
@@ -222,7 +223,7 @@ agent_log_left_behind(struct agent *a, const struct health_check *chk,
 
 struct local_service *
 agent_service_add(struct agent *a, struct node_service *svc, const char *token,
-    enum agent_source source)
+    enum agent_source source, bool exposes_nothing)
 {
 	struct local_service	*s = agent_service_any(a, svc->id);
 
@@ -230,6 +231,7 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
 		s = xcalloc(1, sizeof(*s));
 		s->svc = *svc;
 		s->source = source;
+		s->exposes_nothing = exposes_nothing;
 		str_set(&s->token, token);
 		agent_service_put(a, s);
 		agent_own_service(a, s);
@@ -239,9 +241,10 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
 			a->ops.drop_service(s->svc.id, a->ops.arg);
 		s->source = source;
 		agent_defaults_keep(a, s, svc);
-		if (s->deleted || strcmp(str_or(s->token, ""),
-		    str_or(token, "")) != 0 ||
+		if (s->deleted || !str_equal(s->token, token) ||
+		    agent_exposed_is_inactive(s) ||
 		    !schema_equal(&node_service_schema, &s->svc, svc)) {
+			s->exposes_nothing = exposes_nothing;
 			agent_service_replace(a, s, svc);
 			agent_own_service(a, s);
 			if (s->deleted)
@@ -253,6 +256,7 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
 	}
 	memset(svc, 0, sizeof(*svc));
 	str_set(&s->token, token);
+	s->exposes_nothing = exposes_nothing;
 	s->seen = true;
 	admission_service(a, s);
 	/* The source or the registrar can change while the rest stays. */

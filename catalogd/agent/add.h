@@ -20,9 +20,9 @@ struct new_check {
 
 void new_check_clear(struct new_check *);
 
-/* Takes svc. */
+/* Takes svc.  See exposed.h for the last argument. */
 struct local_service *agent_service_add(struct agent *, struct node_service *svc,
-    const char *token, enum agent_source);
+    const char *token, enum agent_source, bool exposes_nothing);
 /* Takes what n holds. */
 struct local_check *agent_check_add(struct agent *, struct new_check *n, uint64_t now);
 /* Clears n.  svc is the service that the check will belong to, or NULL. */

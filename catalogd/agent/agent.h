@@ -97,6 +97,9 @@ struct local_service {
 	struct local_defaults	*defaults;	/* NULL: none are merged */
 	/* The sidecar_service of its file, if no port was free for that. */
 	struct node_service	*portless;
+	/* See exposed.h for these two.  The paths are a msgpack list. */
+	struct bytes		 check_paths;
+	bool			 exposes_nothing;
 	bool			 defaults_wanted;	/* it has a query */
 	char			*token;
 	enum agent_source	 source;
@@ -151,6 +154,9 @@ struct local_check {
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
 	bool			 inherited;	/* see admission.h */
+	char			*exposed_at;	/* See expose_checks.h. */
+	uint16_t		 exposed_port;	/* This is its port, or 0. */
+	bool			 exposed_seen;	/* It has a proxy already. */
 	struct check_past	*past;		/* the last changes; or NULL */
 	struct admission	 admission;
 };
@@ -241,6 +247,7 @@ struct agent {
 	struct parked_services	 parked_services;
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
+	bool			 exposes_checks, exposed_stale;	/* See exposed.h. */
 	struct ports		*ports;		/* see agent_ports.h */
 	struct reserved_ids	*reserved_ids;
 	const struct acl	*registrar;	/* while the API registers */

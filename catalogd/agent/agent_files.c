@@ -306,6 +306,7 @@ agent_files_stage_service(struct agent_files *f, const char *id,
 		p.token = s->token;
 		p.service = s->svc;	/* borrowed */
 		p.sidecar = s->svc.sidecar;
+		p.may_expose = str_equal(s->svc.kind, "connect-proxy");
 		if (s->defaults != NULL)
 			p.service.proxy = s->defaults->own;
 	}
@@ -799,7 +800,8 @@ load_service(struct agent *a, const struct text *t, const struct clocks *k)
 		return;
 	}
 	shorten_token(a, p.service.service, "service", p.service.id, p.token);
-	if (agent_restore_service(a, &p.service, p.token, &err) == -1)
+	if (agent_restore_service(a, &p.service, p.token, p.may_expose,
+	    &err) == -1)
 		log_warnx("service %s: not restored: %s", t->name, err.text);
 	memset(&p.service, 0, sizeof(p.service));
 	schema_clear(&persisted_service_schema, &p);

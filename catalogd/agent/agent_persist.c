@@ -45,6 +45,7 @@ static const struct schema_field persisted_service_fields[] = {
 	SCHEMA_ROW(T, STR, , source, "Source", 0, NULL)
 	SCHEMA_ROW(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT,
 	    NULL)
+	SCHEMA_ROW(T, BOOL, , may_expose, "MayExpose", S_OMIT, NULL)
 #undef T
 };
 struct schema persisted_service_schema =

@@ -14,7 +14,9 @@
 	F(T, STR, , token, "Token", 0, NULL)				\
 	F(T, STRUCT, node_service, service, "Service", 0, NULL)		\
 	F(T, STR, , source, "Source", 0, NULL)				\
-	F(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT, NULL)
+	F(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT, NULL) \
+	/* Only a version that serves exposed paths writes this. */	\
+	F(T, BOOL, , may_expose, "MayExpose", S_OMIT, NULL)
 SCHEMA_DECLARE(persisted_service, PERSISTED_SERVICE)
 
 /* disco's own: the ports of the sidecars that files define, by their IDs. */

@@ -5,6 +5,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/probe.h"
 
 static bool
@@ -43,17 +44,21 @@ agent_ports_enable(struct agent *a, uint64_t max_listeners)
 void
 agent_ports_update(struct agent *a, const struct local_service *s)
 {
-	const struct port_registration r = {
+	struct node_service		 view;
+	const struct port_registration	 r = {
 		.id = s->svc.id, .owner = agent_owner_of(&s->svc),
-		.token = s->token, .service = &s->svc, .acl = a->registrar,
+		.token = s->token, .service = &view, .acl = a->registrar,
 		.portless = s->source == AGENT_FILE ? s->portless : NULL,
 		.trusted = s->source != AGENT_REMOTE
 	};
 
+	agent_exposed_view(s, &view);
 	if (s->deleted || agent_service_withheld(s))
 		ports_remove(a->ports, r.id, false, s->deleted);
 	else
 		ports_set(a->ports, &r);
+	free(view.proxy.expose.paths.p);
+	agent_exposed_changed(a, s);
 }
 
 int

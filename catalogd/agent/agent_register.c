@@ -202,7 +202,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 	if (s != NULL && s->source == AGENT_CONTAINER && source != s->source)
 		drop_container_checks(a, s);
 	gen = s == NULL ? 0 : s->gen;
-	s = agent_service_add(a, &svc, token, source);
+	s = agent_service_add(a, &svc, token, source, false);
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			c->seen = false;

@@ -10,6 +10,7 @@
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/check_state.h"
 #include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/expose_checks.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
 #include "catalogd/agent/parked.h"
@@ -219,6 +220,7 @@ agent_run(struct agent *a, uint64_t now)
 		return a->wake_at;
 	if (now >= a->reap_at)
 		reap(a, now);
+	agent_expose_checks(a);
 	while ((c = agent_check_first_due(a)) != NULL &&
 	    c->due_at <= now)
 		run_deadlines(a, c, now);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/ports/ports.h"
 #include "common/types/names.h"
@@ -25,6 +26,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 {
 	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
 	    a->cat.check_output_max_size, m);
+	agent_exposed_reroute(c, m);
 	str_set(&m->owner, c->owner);
 	str_set(&m->service_id, c->chk.service_id);
 	/* The labels of an image can aim a container's check anywhere. */
@@ -41,8 +43,10 @@ agent_probe_send(struct agent *a, const struct local_check *c, bool changed)
 	if (agent_check_withheld(c) || !check_kind_probed(c->kind))
 		return;
 	probe_msg(a, c, &m);
-	if (changed)
+	if (changed) {
 		set_port(a, c, &m);
+		agent_exposed_changed(a, NULL);
+	}
 	ports_exempt_check(a->ports, &m);
 	a->ops.check_set(&m, a->ops.arg);
 	schema_clear(&msg_check_schema, &m);
@@ -67,6 +71,7 @@ agent_probe_pause(struct agent *a, struct local_check *c, bool keep_port)
 	if (!keep_port)
 		ports_remove(a->ports, c->chk.check_id, true, false);
 	alias_stop(a, c);
+	agent_exposed_changed(a, NULL);
 }
 
 void

@@ -75,6 +75,7 @@ service_free(struct agent *a, struct local_service *s)
 	schema_clear(&node_service_schema, &s->svc);
 	agent_defaults_free(a, s);
 	agent_portless_free(s);
+	free(s->check_paths.p);
 	free(s->untold.why);
 	free(s->token);
 	free(s->by);
@@ -88,6 +89,7 @@ check_free(struct local_check *c)
 	schema_clear(&health_check_schema, &c->chk);
 	schema_clear(&check_def_schema, &c->def);
 	agent_past_free(c);
+	free(c->exposed_at);
 	free(c->untold.why);
 	free(c->token);
 	free(c->by);

@@ -15,7 +15,7 @@
 
 int
 agent_restore_service(struct agent *a, struct node_service *svc,
-    const char *token, struct agent_error *err)
+    const char *token, bool may_expose, struct agent_error *err)
 {
 	int	rc = agent_validate_stored_service(a, svc, err);
 
@@ -32,7 +32,7 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 		schema_clear(&node_service_schema, svc);
 		return 0;
 	}
-	(void)agent_service_add(a, svc, token, AGENT_REMOTE);
+	(void)agent_service_add(a, svc, token, AGENT_REMOTE, !may_expose);
 	return 0;
 }
 

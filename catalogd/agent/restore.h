@@ -13,7 +13,7 @@
 
 /* Both take what they point to.  -1 and err: not restored. */
 int agent_restore_service(struct agent *, struct node_service *,
-    const char *token, struct agent_error *err);
+    const char *token, bool may_expose, struct agent_error *err);
 /*
  * left_ms: of a maintenance mode that ends by itself; 0: it does not.  With
  * ACLs, a check that fails for want of its service is parked (parked.h).

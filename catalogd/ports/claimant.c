@@ -134,9 +134,11 @@ add_sidecar_use(const struct ports_env *env, struct claimant *c, char *address,
 		.address = address, .role = role,
 		.proxyd = proxyd || env->cat->acl.strict
 	};
-	struct claim		*claim = claimant_add(c, &facts);
+	struct claim		*claim;
 
-	if (claim == NULL)
+	/* An exposed path usually has the target of its sidecar. */
+	if ((role == PORT_TARGET && claimant_find(c, &facts) != NULL) ||
+	    (claim = claimant_add(c, &facts)) == NULL)
 		return;
 	claim->agents_own = is_agents_own(env, &claim->use.at);
 	if (role == PORT_TARGET) {
@@ -182,10 +184,17 @@ add_sidecar(const struct ports_env *env, struct claimant *c,
 		if (has_port) {
 			add_sidecar_use(env, c, settings.listen, PORT_PUBLIC,
 			    proxyd);
-			c->listeners = 1 + settings.upstreams.n;
+			c->listeners = 1 + settings.upstreams.n +
+			    settings.exposed.n;
 			c->served = proxyd;
 		}
 		add_sidecar_use(env, c, settings.target, PORT_TARGET, proxyd);
+		for (size_t i = 0; i < settings.exposed.n; i++) {
+			add_sidecar_use(env, c, settings.exposed.item[i].listen,
+			    PORT_PUBLIC, proxyd);
+			add_sidecar_use(env, c, settings.exposed.item[i].target,
+			    PORT_TARGET, proxyd);
+		}
 		for (size_t i = 0; i < settings.upstreams.n; i++) {
 			upstream = &settings.upstreams.item[i];
 			add_sidecar_use(env, c, upstream->listen, PORT_UPSTREAM,

@@ -160,6 +160,21 @@ may_use(const struct claimant *c, char *address, enum port_role role,
 	return false;
 }
 
+static void
+restrict_exposed(const struct claimant *c, struct sidecar_exposed_vec *list,
+    struct strs *problems)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < list->n; i++)
+		if (may_use(c, list->item[i].target, PORT_TARGET, problems) &&
+		    may_use(c, list->item[i].listen, PORT_PUBLIC, problems))
+			list->item[n++] = list->item[i];
+		else
+			schema_clear(&sidecar_exposed_schema, &list->item[i]);
+	list->n = n;
+}
+
 void
 ports_restrict(const struct ports *all, struct sidecar *settings,
     struct strs *problems)
@@ -184,6 +199,7 @@ ports_restrict(const struct ports *all, struct sidecar *settings,
 		else
 			schema_clear(&sidecar_upstream_schema, &list->item[i]);
 	list->n = n;
+	restrict_exposed(c, &settings->exposed, problems);
 }
 
 /* ---- for checkd ---- */
@@ -223,6 +239,14 @@ ports_exempt_check(const struct ports *all, struct msg_check *check)
 	check->trusted |= c != NULL && c->trusted;
 	if (c != NULL && c->claims.n > 0)
 		check->shared = c->claims.item[0].use.facts.shared;
+}
+
+bool
+ports_trusts(const struct ports *all, const char *id, bool of_check)
+{
+	const struct claimant *c = ports_find(all, id, of_check);
+
+	return c != NULL && c->trusted;
 }
 
 /* ---- for the administrator ---- */

@@ -81,6 +81,8 @@ void ports_restrict(const struct ports *, struct sidecar *,
 void ports_list(const struct ports *, struct mesh_ports *);
 /* Sets the members that exempt a check from the rules. */
 void ports_exempt_check(const struct ports *, struct msg_check *);
+/* Returns true if the table trusts the source of a service or check. */
+bool ports_trusts(const struct ports *, const char *id, bool of_check);
 
 struct port_conflict {
 	const char	*id;		/* of the service or check */

@@ -9,6 +9,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sidecar/spellings.h"
@@ -225,8 +226,22 @@ has_upstream(const struct sidecar *settings, const char *address)
 }
 
 static bool
+is_exposed(const struct sidecar *settings, const char *address)
+{
+	for (size_t i = 0; i < settings->exposed.n; i++)
+		if (str_equal(settings->exposed.item[i].listen, address))
+			return true;
+	return false;
+}
+
+/* Any change of the exposed paths counts, because they need no server. */
+static bool
 has_lost_address(const struct sidecar *old, const struct sidecar *settings)
 {
+	if (!schema_equal(&sidecar_schema,
+	    &(struct sidecar){ .exposed = old->exposed },
+	    &(struct sidecar){ .exposed = settings->exposed }))
+		return true;
 	for (size_t i = 0; i < old->upstreams.n; i++)
 		if (!has_upstream(settings, old->upstreams.item[i].listen))
 			return true;
@@ -289,18 +304,21 @@ entry_follow(struct entry *e, const struct sidecar *settings, const char *token)
 static void
 entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 {
-	struct sidecars	*all = e->all;
-	struct sidecar	 settings;
-	const char	*token = token_of(all, s);
-	bool		 lost;
+	struct sidecars		*all = e->all;
+	struct node_service	 view;
+	struct sidecar		 settings;
+	const char		*token = token_of(all, s);
+	bool			 lost;
 
 	e->gen = s->gen;
 	e->claims = ports_version(all->env.agent->ports, s->svc.id);
 	e->confirmed = confirmed;
 	strs_clear(&e->problems);
-	sidecar_describe(&s->svc,
+	agent_exposed_view(s, &view);
+	sidecar_describe(&view,
 	    sidecar_any_address(all->env.conf->advertise_addr), &settings,
 	    &e->problems);
+	free(view.proxy.expose.paths.p);
 	strmap_clear(&e->upstreams);
 	for (size_t i = 0; i < settings.upstreams.n; i++)
 		strmap_put(&e->upstreams, settings.upstreams.item[i].listen,
@@ -545,6 +563,7 @@ sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
 	const struct sidecar_status	*found;
 	const struct entry		*e;
 	struct mesh_port		*port;
+	const char			*address;
 	size_t				 n = 0;
 
 	if (all == NULL)
@@ -560,14 +579,16 @@ sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
 	TAILQ_FOREACH(e, &all->entries, entry) {
 		found = find_observed(all, e->settings.id);
 		for (n = 0; found != NULL && n < found->listening.n; n++) {
-			if (str_equal(found->listening.item[n],
-			    e->settings.listen))
+			address = found->listening.item[n];
+			if (str_equal(address, e->settings.listen) ||
+			    is_exposed(&e->settings, address) ||
+			    sidecar_address_is_file(address))
 				continue;
 			port = VEC_ADD(&list->ports);
 			port->role = PORT_UPSTREAM;
 			port->proxyd = true;
 			port->owner = xstrdup(e->settings.service);
-			port->address = xstrdup(found->listening.item[n]);
+			port->address = xstrdup(address);
 		}
 	}
 }

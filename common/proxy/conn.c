@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
+#include "common/proxy/gate.h"
 
 /* Only so many get large buffers, so that the limit fits into the memory. */
 #define LARGE_CONNS	256
@@ -104,6 +105,8 @@ engine_conn_free(struct engine_conn *conn)
 	stream_free(conn->net);
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);
+	gate_free(conn->gate);
+	free(conn->exposed_at);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);

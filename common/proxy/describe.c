@@ -1,6 +1,9 @@
 /*
  * Translation of the catalog's structs into a sidecar's; see describe.h.
  */
+#include <sys/stat.h>
+#include <sys/un.h>
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -10,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/gate_rules.h"
 #include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
 #include "common/types/limits.h"
@@ -17,6 +21,8 @@
 #include "common/types/virtual.h"
 
 #define LOOPBACK	"127.0.0.1"
+#define DEFAULT_SOCKET_MODE "0666"	/* Any user can call a port too. */
+#define OCTAL		8
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define TIMEOUT_MAX_MS	(3600 * 1000)
 #define UPSTREAMS_MAX	256	/* each takes a descriptor and a list */
@@ -87,6 +93,26 @@ is_default(const struct json *upstream, const char *key)
 	    "default") == 0;
 }
 
+/*
+ * Returns the path of an upstream's socket, which the caller frees, or NULL if it
+ * has no valid one.  A relative path begins at the root, as in Envoy's image.
+ */
+static char *
+socket_path_of(const struct json *given, uint64_t *mode)
+{
+	const char	*path = json_text(given, "LocalBindSocketPath");
+	const char	*digits = json_text(given, "LocalBindSocketMode");
+	char		*absolute, *end;
+
+	*mode = strtoull(str_or(digits, DEFAULT_SOCKET_MODE), &end, OCTAL);
+	if (*path == '\0' || *path == '@' || *end != '\0' ||
+	    *mode > ACCESSPERMS ||
+	    strlen(path) + 1 >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+		return NULL;
+	xasprintf(&absolute, "%s%s", *path == '/' ? "" : "/", path);
+	return absolute;
+}
+
 static void
 add_upstream(const struct json *given, struct sidecar *sidecar,
     struct strs *problems)
@@ -95,6 +121,7 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	const char		*name = json_text(given, "DestinationName");
 	struct sidecar_upstream	*upstream;
 	char			*listen;
+	uint64_t		 mode = 0;
 
 	if (*json_text(given, "DestinationPeer") != '\0' ||
 	    !is_default(given, "DestinationPartition") ||
@@ -121,14 +148,17 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	}
 	listen = literal_address(str_or(json_text(given, "LocalBindAddress"),
 	    LOOPBACK), number_of(given, "LocalBindPort", 0));
-	if (listen == NULL) {
-		add_problem(problems, "the upstream", name, "it needs a "
-		    "local_bind_port, and an IP address if it has a "
-		    "local_bind_address");
+	if (listen == NULL && (listen = socket_path_of(given, &mode)) == NULL) {
+		add_problem(problems, "the upstream", name,
+		    *json_text(given, "LocalBindSocketPath") != '\0' ?
+		    "its socket needs a file name of at most 106 bytes, and an "
+		    "octal mode" : "it needs a local_bind_port, and an IP "
+		    "address if it has a local_bind_address");
 		return;
 	}
 	upstream = VEC_ADD(&sidecar->upstreams);
 	upstream->listen = listen;
+	upstream->mode = mode;
 	str_set(&upstream->name, name);
 	str_set(&upstream->datacenter, json_text(given, "Datacenter"));
 	upstream->is_query = strcmp(json_text(given, "DestinationType"),
@@ -212,8 +242,70 @@ is_taken(const struct sidecar *sidecar, const char *address)
 	for (size_t i = 0; i < sidecar->upstreams.n; i++)
 		if (str_equal(sidecar->upstreams.item[i].listen, address))
 			return true;
+	for (size_t i = 0; i < sidecar->exposed.n; i++)
+		if (str_equal(sidecar->exposed.item[i].listen, address))
+			return true;
 	return str_equal(sidecar->listen, address) ||
 	    str_equal(sidecar->target, address);
+}
+
+/* Returns the address with another port, which the caller frees, or NULL. */
+static char *
+with_port(const char *address, int64_t port)
+{
+	char	 host[ADDR_TEXT_MAX];
+	int	 old;
+
+	if (hostport_split(address, host, sizeof(host), &old) == -1)
+		return NULL;
+	return literal_address(host, port != 0 ? port : old);
+}
+
+/* A path uses the hosts of the public port and of the application. */
+static void
+add_exposed(const struct json *given, struct sidecar *sidecar,
+    struct strs *problems)
+{
+	const struct json	*callers = json_get(given, "Callers");
+	const char		*why = NULL;
+	struct sidecar_exposed	 e = {
+		.path = xstrdup(json_text(given, "Path")),
+		.listen = with_port(str_or(sidecar->listen, ""),
+		    number_of(given, "ListenerPort", -1)),
+		.target = with_port(str_or(sidecar->target, LOOPBACK),
+		    number_of(given, "LocalPathPort", 0)),
+		.http2 = strcasecmp(json_text(given, "Protocol"), "http2") == 0
+	};
+
+	if (e.listen == NULL || e.target == NULL)
+		why = "it needs a listener_port and a local_path_port";
+	else if (is_taken(sidecar, e.listen))
+		why = "its listener_port is another port of the sidecar";
+	else if (!gate_path_is_valid(e.path))
+		why = "it must begin with a slash, and be written as in a URL";
+	else if (sidecar->exposed.n >= SIDECAR_EXPOSED_MAX)
+		why = "the sidecar has too many exposed paths";
+	if (why != NULL) {
+		add_problem(problems, "the exposed path", e.path, why);
+		schema_clear(&sidecar_exposed_schema, &e);
+		return;
+	}
+	for (const struct json *ip = callers != NULL ? callers->child : NULL;
+	    ip != NULL; ip = ip->next)
+		strs_add(&e.callers, str_or(ip->str, ""));
+	memcpy(VEC_ADD(&sidecar->exposed), &e, sizeof(e));
+}
+
+static void
+describe_exposed(const struct expose *expose, struct sidecar *sidecar,
+    struct strs *problems)
+{
+	struct json *list = any_to_tree(&expose->paths);
+
+	for (const struct json *path = list != NULL ? list->child : NULL;
+	    path != NULL; path = path->next)
+		add_exposed(path, sidecar, problems);
+	json_free(list);
 }
 
 bool
@@ -270,6 +362,7 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	    upstream = upstream->next)
 		if (!service_is_transparent(service) || has_listener(upstream))
 			add_upstream(upstream, sidecar, problems);
+	describe_exposed(&service->proxy.expose, sidecar, problems);
 	json_free(config);
 	json_free(list);
 }

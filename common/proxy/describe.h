@@ -14,6 +14,7 @@
 #define SIDECAR_UPSTREAM_MS	10000
 #define SIDECAR_IDLE_MS		600000
 #define SIDECAR_OUTBOUND_PORT	15001
+#define SIDECAR_EXPOSED_MAX	256
 
 /* Returns true if the service has an ID of the form that Nomad uses. */
 bool service_is_from_nomad(const struct node_service *);

@@ -99,6 +99,8 @@ on_accept(int fd, const struct sockaddr_storage *from, void *arg)
 
 	if (listener->upstream != NULL)
 		engine_outbound(listener, fd);
+	else if (listener->exposed != NULL)
+		engine_exposed(listener, fd, from);
 	else if (is_for_redirected(listener))
 		engine_redirected(listener->sidecar, fd, from);
 	else
@@ -125,19 +127,24 @@ close_listeners(struct engine_listener_list *list)
 	}
 }
 
-/* Gives the sidecar a listener, from the old ones if the address is there. */
+/*
+ * Gives the sidecar a listener, from the old ones if the address is there.  At
+ * most one of upstream and exposed is set.
+ */
 static void
 add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
     const char *address, const struct sidecar_upstream *upstream,
-    const struct target_tables *tables)
+    const struct sidecar_exposed *exposed)
 {
-	struct engine_listener *listener;
+	const uint64_t		 mode = upstream != NULL ? upstream->mode : 0;
+	struct engine_listener	*listener;
 
 	if (str_empty(address) ||
 	    engine_find_listener(sidecar, address) != NULL)
 		return;
 	TAILQ_FOREACH(listener, old, entry)
-		if (strcmp(listener->address, address) == 0)
+		if (strcmp(listener->address, address) == 0 &&
+		    listener->mode == mode)
 			break;
 	if (listener != NULL)
 		TAILQ_REMOVE(old, listener, entry);
@@ -145,11 +152,14 @@ add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
 		listener = xcalloc(1, sizeof(*listener));
 		listener->sidecar = sidecar;
 		listener->address = xstrdup(address);
+		listener->mode = mode;
 		listener->fd = -1;
 		ev_timer_set(sidecar->engine->bind_timer, 0);
 	}
 	listener->upstream = upstream;
-	listener->tables = tables;
+	listener->exposed = exposed;
+	listener->tables = upstream == NULL ? NULL :
+	    &sidecar->tables[upstream - sidecar->state.upstreams.item];
 	engine_path_assign(listener);
 	TAILQ_INSERT_TAIL(&sidecar->listeners, listener, entry);
 }
@@ -175,8 +185,12 @@ update_listeners(struct engine_sidecar *sidecar)
 		upstream = &state->upstreams.item[i];
 		if (sidecar->tables[i].n > 0)
 			add_listener(sidecar, &old, upstream->listen, upstream,
-			    &sidecar->tables[i]);
+			    NULL);
 	}
+	/* An exposed path needs no certificate, and so no server. */
+	for (i = 0; !state->revoked && i < state->exposed.n; i++)
+		add_listener(sidecar, &old, state->exposed.item[i].listen, NULL,
+		    &state->exposed.item[i]);
 	close_listeners(&old);
 }
 
@@ -195,8 +209,12 @@ on_bind_timer(void *arg)
 			if (listener->requested)
 				continue;
 			listener->requested = true;
-			engine->bind(sidecar->state.id, listener->address,
-			    engine->arg);
+			engine->bind(&(struct sidecar_socket){
+				.id = sidecar->state.id,
+				.address = listener->address,
+				.service = sidecar->state.service,
+				.mode = listener->mode
+			}, engine->arg);
 		}
 }
 
@@ -315,10 +333,11 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		sidecar_free(sidecar);
 		sidecar = NULL;
 	}
-	if (state->interim) {
-		if (sidecar == NULL)
-			return;
+	if (state->interim && sidecar == NULL && state->exposed.n == 0)
+		return;
+	if (state->interim && sidecar != NULL) {
 		merged = sidecar->state;	/* borrowed */
+		merged.exposed = state->exposed;
 		merged.listen = state->listen;
 		merged.target = state->target;
 		merged.upstreams = state->upstreams;
@@ -406,6 +425,7 @@ open_listener(struct engine_listener *listener)
 	log_owned(LOG_ACCEPTED, state->service, ev_now(engine->ev), LOG_L_INFO,
 	    "%s: listening on %s for %s %s", state->id, listener->address,
 	    listener->upstream != NULL ? "the upstream" :
+	    listener->exposed != NULL ? "an exposed path of" :
 	    is_for_redirected(listener) ? "redirected connections of" :
 	    "callers of",
 	    listener->upstream != NULL ? listener->upstream->name :
@@ -456,7 +476,9 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 		all->denied += status->denied;
 		all->failures += status->failures;
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
-			engine_path_status(listener, VEC_ADD(&status->paths));
+			if (listener->exposed == NULL)
+				engine_path_status(listener,
+				    VEC_ADD(&status->paths));
 			if (listener->acceptor != NULL)
 				strs_add(&status->listening, listener->address);
 			else if (listener->problem != NULL)

@@ -18,7 +18,7 @@ struct engine;
  * Asks the owner for a listening socket, which it passes to engine_listen(), at
  * once or later.  The request is repeated after engine_bind_failed().
  */
-typedef void engine_bind_fn(const char *id, const char *address, void *arg);
+typedef void engine_bind_fn(const struct sidecar_socket *, void *arg);
 
 /*
  * Reports each connection of a transparent sidecar to a virtual address.  The

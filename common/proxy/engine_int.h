@@ -5,6 +5,7 @@
  *	engine_tables.c	their intentions, and the instances of upstreams
  *	conn.c		the limit on connections, and their common steps
  *	inbound.c	from a caller's proxy to the local application
+ *	exposed.c	from anyone to one path of the local application
  *	outbound.c	from the local application to an upstream
  *	redirect.c	the same for a transparent sidecar
  *	path.c		whether those connections arrive
@@ -43,6 +44,10 @@ struct engine_conn {
 	/* Inbound */
 	bool			 denied;
 	char			*caller;	/* NULL until it is verified */
+
+	/* Exposed */
+	char			*exposed_at;	/* This is the listener. */
+	struct gate		*gate;		/* It is NULL until bytes come. */
 
 	/* Outbound */
 	char			*listen;	/* identifies the upstream */
@@ -94,6 +99,8 @@ struct engine_listener {
 	struct acceptor		*acceptor;	/* NULL: it is not open */
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
+	const struct sidecar_exposed *exposed;	/* It is there too, or NULL. */
+	uint64_t		 mode;		/* A Unix socket has this. */
 	const struct target_tables *tables;	/* the sidecar holds them */
 	struct balance		 balance;
 	struct engine_path	 path;
@@ -190,6 +197,8 @@ size_t engine_conn_hold(struct stream *, const uint8_t *, size_t, void *);
 
 /* These take the descriptor of an accepted connection. */
 void engine_inbound(struct engine_sidecar *, int fd,
+    const struct sockaddr_storage *);
+void engine_exposed(struct engine_listener *, int fd,
     const struct sockaddr_storage *);
 void engine_outbound(struct engine_listener *, int fd);
 void engine_redirected(struct engine_sidecar *, int fd,

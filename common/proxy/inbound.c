@@ -59,7 +59,8 @@ listener_of(const struct engine_conn *conn)
 {
 	struct engine_listener *first = TAILQ_FIRST(&conn->sidecar->listeners);
 
-	return first != NULL && first->upstream == NULL ? first : NULL;
+	return first != NULL &&
+	    str_equal(first->address, conn->sidecar->state.listen) ? first : NULL;
 }
 
 static void

@@ -58,6 +58,8 @@ SCHEMA_DECLARE(agent_health, AGENT_HEALTH)
 #define AGENT_ID(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, BOOL, , release_ports, "ReleasePorts", S_OPT, NULL)	\
+	/* Agent.Service lists the exposed paths that are in effect. */	\
+	F(T, BOOL, , exposed, "Exposed", S_OPT, NULL)			\
 	F(T, STR, , hash, "Hash", S_OPT, NULL) /* Agent.Service: answer	\
 				when its ContentHash is another ... */	\
 	F(T, DUR, , wait, "Wait", S_OPT, NULL) /* ... or after this */

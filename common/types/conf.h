@@ -219,6 +219,8 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, STR, , container_token, "container_token", S_SECRET, NULL)	\
 	F(T, INT, , sidecar_min_port, "sidecar_min_port", 0, NULL)	\
 	F(T, INT, , sidecar_max_port, "sidecar_max_port", 0, NULL)	\
+	F(T, INT, , expose_min_port, "expose_min_port", 0, NULL)	\
+	F(T, INT, , expose_max_port, "expose_max_port", 0, NULL)	\
 	F(T, BOOL, , central_config, "central_config", 0, NULL)		\
 	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, BOOL, , streaming, "streaming", 0, NULL)			\

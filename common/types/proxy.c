@@ -6,6 +6,7 @@
 #include "common/types/proxy.h"
 
 SCHEMA_DEFINE(expose_path, EXPOSE_PATH)
+SCHEMA_DEFINE(check_path, CHECK_PATH)
 SCHEMA_DEFINE(upstream_gateway, UPSTREAM_GATEWAY)
 SCHEMA_DEFINE(proxy_upstream, PROXY_UPSTREAM)
 SCHEMA_DEFINE(defaults_upstream, DEFAULTS_UPSTREAM)

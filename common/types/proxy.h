@@ -19,6 +19,12 @@
 	    "parsed_from_check")
 SCHEMA_DECLARE(expose_path, EXPOSE_PATH)
 
+/* The path of an exposed check.  Callers are the addresses of the agent. */
+#define CHECK_PATH(F, T)						\
+	EXPOSE_PATH(F, T)						\
+	F(T, STRS, , callers, "Callers", 0, NULL)
+SCHEMA_DECLARE(check_path, CHECK_PATH)
+
 /* Here, unlike in a proxy itself, an empty one is left out. */
 #define UPSTREAM_GATEWAY(F, T)						\
 	F(T, STR, , mode, "Mode", S_OPT, NULL)

@@ -11,6 +11,7 @@ SCHEMA_DEFINE(sidecar_instance, SIDECAR_INSTANCE)
 SCHEMA_DEFINE(sidecar_rows, SIDECAR_ROWS)
 SCHEMA_DEFINE(upstream_target, UPSTREAM_TARGET)
 SCHEMA_DEFINE(sidecar_upstream, SIDECAR_UPSTREAM)
+SCHEMA_DEFINE(sidecar_exposed, SIDECAR_EXPOSED)
 SCHEMA_DEFINE(sidecar, SIDECAR)
 SCHEMA_DEFINE(sidecar_ids, SIDECAR_IDS)
 SCHEMA_DEFINE(sidecar_socket, SIDECAR_SOCKET)
@@ -47,4 +48,10 @@ upstream_targets_clear(struct upstream_target_vec *targets)
 
 	schema_clear(&sidecar_upstream_schema, &owner);
 	*targets = owner.targets;
+}
+
+bool
+sidecar_address_is_file(const char *address)
+{
+	return address != NULL && *address == '/';
 }

@@ -74,12 +74,14 @@ void upstream_targets_clear(struct upstream_target_vec *);
  * failover, and there are none until they are known.  OwnTimeout means that the
  * registration sets the timeout, so that a resolver does not.  For a virtual
  * upstream, Listen is a virtual address without a port, and Name is empty until
- * the service is known.
+ * the service is known.  Listen can also be the path of a Unix socket, which gets
+ * the permissions Mode.
  */
 #define SIDECAR_UPSTREAM(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , listen, "Listen", 0, NULL)				\
+	F(T, UINT, , mode, "Mode", S_OPT, NULL)				\
 	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
 	F(T, BOOL, , own_timeout, "OwnTimeout", 0, NULL)		\
 	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
@@ -87,6 +89,21 @@ void upstream_targets_clear(struct upstream_target_vec *);
 	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
 	F(T, LIST, upstream_target, targets, "Targets", 0, NULL)
 SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
+
+/* Returns true if a listener's address is the path of a Unix socket. */
+bool sidecar_address_is_file(const char *);
+
+/*
+ * Requests for Path that arrive at Listen pass to the application at Target.  If
+ * there are Callers, only those addresses and loopback may connect.
+ */
+#define SIDECAR_EXPOSED(F, T)						\
+	F(T, STR, , listen, "Listen", 0, NULL)				\
+	F(T, STR, , path, "Path", 0, NULL)				\
+	F(T, STR, , target, "Target", 0, NULL)				\
+	F(T, BOOL, , http2, "HTTP2", 0, NULL)				\
+	F(T, STRS, , callers, "Callers", 0, NULL)
+SCHEMA_DECLARE(sidecar_exposed, SIDECAR_EXPOSED)
 
 /*
  * ID is that of the proxy's registration, and Service is the name of the
@@ -106,6 +123,7 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
 	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
+	F(T, LIST, sidecar_exposed, exposed, "Exposed", S_OPT, NULL)	\
 	F(T, STR, , outbound, "Outbound", S_OPT, NULL)			\
 	F(T, UINT, , idle_ms, "IdleMs", S_OPT, NULL)			\
 	F(T, BOOL, , mesh_only, "MeshOnly", S_OPT, NULL)		\
@@ -126,10 +144,15 @@ SCHEMA_DECLARE(sidecar, SIDECAR)
 	F(T, STRS, , ids, "IDs", 0, NULL)
 SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 
-/* A listening socket of a sidecar.  Error says why it could not be created. */
+/*
+ * A listening socket of a sidecar.  Service and Mode matter only for a Unix
+ * socket.  Error says why it could not be created.
+ */
 #define SIDECAR_SOCKET(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, UINT, , mode, "Mode", 0, NULL)				\
 	F(T, STR, , error, "Error", 0, NULL)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 

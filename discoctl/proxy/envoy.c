@@ -224,7 +224,7 @@ cmd_connect_sidecar(struct ctl *c, int argc, char **argv)
 	str_set(&service.id, json_text(settings, "proxy_id"));
 	start_log(o.level);
 	warn_if_unreachable(c);
-	proxy_run(c, &service, PROXY_FOR_ENVOY);
+	proxy_run(c, &service, PROXY_IN_IMAGE);
 }
 
 /* argv has Envoy's options.  Returns only if the proxy does not start. */

@@ -35,22 +35,9 @@ find_override(const struct proxy_config *proxy)
 	return found;
 }
 
-static bool
-exposes_paths(const struct expose *expose)
-{
-	struct json	*paths = any_to_tree(&expose->paths);
-	bool		 found;
-
-	found = expose->checks || (paths != NULL && paths->child != NULL);
-	json_free(paths);
-	return found;
-}
-
 const char *
 envoy_needed_for(const struct proxy_config *proxy)
 {
-	if (exposes_paths(&proxy->expose))
-		return "expose";
 	if (proxy->envoy_extensions.n > 0)
 		return "envoy_extensions";
 	return find_override(proxy);

@@ -65,6 +65,7 @@ read_registration(struct ctl *c, void *arg)
 	struct answer	 answer;
 	char		*path = path_for("/v1/agent/service/", l->id);
 
+	add_param(&path, "exposed", "true");
 	if (!str_empty(l->hash))
 		add_param(&path, "hash", l->hash);
 	l->problem = mesh_request(c, "GET", path, NULL, &answer);
@@ -75,6 +76,17 @@ read_registration(struct ctl *c, void *arg)
 	str_set(&l->hash, json_text(answer.json, "ContentHash"));
 	answer_free(&answer);
 	free(path);
+}
+
+char *
+registration_read(struct ctl *c, const char *id, struct node_service *service)
+{
+	struct loop l = { .id = id };
+
+	read_registration(c, &l);
+	*service = l.found;
+	free(l.hash);
+	return l.problem;
 }
 
 /* The API refuses a second upstream with the same destination. */

@@ -19,4 +19,7 @@ void registration_keep(struct ev *, struct tasks *,
     const struct node_service *);
 void registration_remove(struct ctl *, const char *id);
 
+/* Reads it once.  Returns NULL or a reason.  The caller frees both results. */
+char *registration_read(struct ctl *, const char *id, struct node_service *);
+
 #endif

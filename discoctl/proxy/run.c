@@ -1,8 +1,10 @@
 /*
  * The main loop of "discoctl connect proxy"; see run.h.
  */
+#include <bsd/stdlib.h>
 #include <curl/curl.h>
 #include <errno.h>
+#include <grp.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -15,13 +17,17 @@
 #include "common/base/util.h"
 #include "common/net/acceptor.h"
 #include "common/net/capacity.h"
+#include "common/net/socket_file.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/engine.h"
+#include "common/types/virtual.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/envoy_needs.h"
 #include "discoctl/proxy/registration.h"
 #include "discoctl/proxy/run.h"
 #include "discoctl/proxy/task.h"
+
+#define ENVOY_ID	"101"	/* This is the user and the group in its image. */
 
 struct proxy {
 	struct ev		*ev;
@@ -32,6 +38,7 @@ struct proxy {
 	struct follower		*follower;
 	int64_t			 outbound_port;	/* the last one that was set */
 	bool			 for_envoy;	/* until it is registered */
+	bool			 in_image;	/* See PROXY_IN_IMAGE. */
 };
 
 /* ---- the follower's requests ---- */
@@ -148,19 +155,25 @@ on_intentions(const struct sidecar_rows *change, void *arg)
 }
 
 static void
-on_bind(const char *id, const char *text, void *arg)
+on_bind(const struct sidecar_socket *request, void *arg)
 {
 	struct proxy		*p = arg;
+	const char		*text = request->address;
+	const bool		 is_file = sidecar_address_is_file(text);
 	struct sockaddr_storage	 address;
 	int			 fd = -1;
 
 	errno = EINVAL;
-	if (addr_parse(text, 0, &address) == 0)
+	if (is_file)
+		fd = socket_file_bind(text, (unsigned)request->mode,
+		    request->service);
+	else if (addr_parse(text, 0, &address) == 0)
 		fd = acceptor_socket(&address);
 	if (fd != -1)
-		engine_listen(p->engine, id, text, fd);
+		engine_listen(p->engine, request->id, text, fd);
 	else
-		engine_bind_failed(p->engine, id, text, strerror(errno));
+		engine_bind_failed(p->engine, request->id, text,
+		    is_file ? socket_file_strerror(errno) : strerror(errno));
 }
 
 static void
@@ -207,6 +220,30 @@ describe_transparent(struct proxy *p, const struct node_service *given,
 	sidecar_describe_transparent(&service, &p->settings, problems);
 }
 
+static id_t
+id_from_environment(const char *name)
+{
+	const char	*text = str_or(getenv(name), ENVOY_ID), *error;
+	const id_t	 id = (id_t)strtonum(text, 0, INT32_MAX, &error);
+
+	if (error != NULL)
+		fatalx("%s is not a number: %s", name, text);
+	return id;
+}
+
+/*
+ * The redirection rules spare only the proxy's user, and Nomad expects Envoy's.
+ * Like Envoy's image, disco's starts as root and changes its user.
+ */
+static void
+become_envoy_user(void)
+{
+	if (geteuid() == 0 && (setgroups(0, NULL) == -1 ||
+	    setgid(id_from_environment("ENVOY_GID")) == -1 ||
+	    setuid(id_from_environment("ENVOY_UID")) == -1))
+		fatal("cannot change to the user of a transparent proxy");
+}
+
 /* Applies a registration.  NULL means that it was removed. */
 static void
 on_registration(const struct node_service *service, void *arg)
@@ -216,6 +253,8 @@ on_registration(const struct node_service *service, void *arg)
 	struct strs	 problems = { 0 }, none = { 0 };
 	size_t		 i;
 
+	if (service != NULL && p->in_image && service_is_transparent(service))
+		become_envoy_user();
 	if (service != NULL && p->for_envoy)
 		refuse_envoy_needs(p, service);
 	memset(&p->settings, 0, sizeof(p->settings));
@@ -280,7 +319,10 @@ void
 proxy_run(struct ctl *c, const struct node_service *service,
     enum proxy_origin origin)
 {
-	struct proxy p = { .for_envoy = origin == PROXY_FOR_ENVOY };
+	struct proxy p = {
+		.for_envoy = origin == PROXY_FOR_ENVOY || origin == PROXY_IN_IMAGE,
+		.in_image = origin == PROXY_IN_IMAGE
+	};
 
 	/* Threads must not be the first to use libcurl. */
 	curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -293,7 +335,7 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	engine_on_demand(p.engine, on_demand);
 	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);
 	(void)ev_signal_new(p.ev, SIGTERM, on_signal, p.ev);
-	if (origin == PROXY_FROM_AGENT || origin == PROXY_FOR_ENVOY)
+	if (origin == PROXY_FROM_AGENT || p.for_envoy)
 		registration_follow(p.ev, p.tasks, service->id, on_registration,
 		    &p);
 	else

@@ -11,6 +11,7 @@
 enum proxy_origin {
 	PROXY_FROM_AGENT,	/* follow the registration with the service's ID */
 	PROXY_FOR_ENVOY,	/* the same, but exit if it needs Envoy */
+	PROXY_IN_IMAGE,		/* the same, with the user of Envoy's image */
 	PROXY_FROM_OPTIONS,	/* use the service as it is */
 	PROXY_TO_REGISTER	/* the same, and register it while it runs */
 };

@@ -746,6 +746,8 @@ build_calls(const struct build *b)
 	strs_copy(&c->catalog.allow_targets, &v->v[KEY_CHECK_TARGETS].list);
 	c->catalog.sidecar_min_port = v_num(v, KEY_PORT_SIDECAR_MIN);
 	c->catalog.sidecar_max_port = v_num(v, KEY_PORT_SIDECAR_MAX);
+	c->catalog.expose_min_port = v_num(v, KEY_PORT_EXPOSE_MIN);
+	c->catalog.expose_max_port = v_num(v, KEY_PORT_EXPOSE_MAX);
 	c->catalog.central_config = v_bool(v, KEY_CENTRAL_CONFIG);
 	c->catalog.serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
 	c->catalog.dns_service_txt = v_bool(v, KEY_DNS_SERVICE_TXT);

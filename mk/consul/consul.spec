@@ -37,6 +37,7 @@ end
 
 %files
 /usr/bin/*
+/usr/lib/cni/consul-cni
 /usr/lib/consul
 /usr/lib/systemd/system/consul.service
 %license /usr/share/doc/consul

@@ -65,7 +65,7 @@ try_service(const char *p, size_t n)
 		return;
 	round_trip(&persisted_service_schema, service, &s);
 	a = agent_make();
-	(void)agent_restore_service(a, &s.service, s.token, &err);
+	(void)agent_restore_service(a, &s.service, s.token, true, &err);
 	agent_free(a);
 	memset(&s.service, 0, sizeof(s.service));
 	schema_clear(&persisted_service_schema, &s);

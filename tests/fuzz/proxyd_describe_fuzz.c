@@ -38,9 +38,14 @@ check_settings(const struct node_service *service)
 	    (s.listen == NULL && problems.n == 0))
 		abort();
 	for (i = 0; i < s.upstreams.n; i++) {
-		check_address(s.upstreams.item[i].listen);
+		if (!sidecar_address_is_file(s.upstreams.item[i].listen))
+			check_address(s.upstreams.item[i].listen);
 		if (s.upstreams.item[i].connect_ms == 0)
 			abort();
+	}
+	for (i = 0; i < s.exposed.n; i++) {
+		check_address(s.exposed.item[i].listen);
+		check_address(s.exposed.item[i].target);
 	}
 	strs_clear(&problems);
 	schema_clear(&sidecar_schema, &s);

@@ -62,16 +62,21 @@ def resolve(service):
     return [socket.inet_ntoa(r) for r in records[:reply[7]]]
 
 
-def call_upstream():
-    """Returns the response that planted-front gets through the mesh, or the error."""
-    conn = http.client.HTTPConnection("127.0.0.1", ads.UPSTREAM_PORT, timeout=ads.HANGS_S)
+def call_port(port, path):
+    """Returns the response or the error."""
+    conn = http.client.HTTPConnection("127.0.0.1", port, timeout=ads.HANGS_S)
     try:
-        conn.request("GET", "/planted")
+        conn.request("GET", path)
         return conn.getresponse().read().decode()
     except (OSError, http.client.HTTPException) as e:
         return repr(e)
     finally:
         conn.close()
+
+
+def call_upstream():
+    """Calls planted-back through the mesh, as planted-front."""
+    return call_port(ads.UPSTREAM_PORT, "/planted")
 
 
 class Watcher(threading.Thread):
@@ -115,7 +120,9 @@ class Bystander(ads.Tenant):
         self.must("PUT", "config", {"Kind": "service-intentions", "Name": "planted-back",
                                     "Sources": [{"Name": "planted-front", "Action": "allow"}]})
         self.register("planted-back", Port=ads.APP_PORT, Connect={"SidecarService": {
-            "Port": ads.PUBLIC_PORT, "Check": PASSING, "Proxy": {"Config": PATIENT}}})
+            "Port": ads.PUBLIC_PORT, "Check": PASSING, "Proxy": {"Config": PATIENT, "Expose": {
+                "Paths": [{"Path": "/planted-up", "ListenerPort": ads.EXPOSED_PORT,
+                           "LocalPathPort": ads.APP_PORT}]}}}})
         self.register("planted-front", ID=ads.TAKEN_ID, Address=ADDRESSES["planted-front"],
                       Check={"CheckID": ads.TAKEN_CHECK, **PASSING}, Connect={"SidecarService": {
                           "Address": ads.HOST, "Check": PASSING,
@@ -154,6 +161,8 @@ class Bystander(ads.Tenant):
 
     def mesh(self):
         ads.until(lambda: call_upstream() == "planted-back", "the upstream reaches planted-back")
+        ads.until(lambda: call_port(ads.EXPOSED_PORT, "/planted-up") == "planted-back",
+                  "its exposed path responds")
         intrusions, App.intrusions = App.intrusions, []
         ads.expect(not intrusions, intrusions[:3])
 

@@ -18,6 +18,7 @@ HANGS_S = int(os.environ.get("HANGS_S", "180"))
 STRICT = os.environ.get("STRICT") == "true"
 # What ads knows about the bystander, because it could guess it.
 APP_PORT, UPSTREAM_PORT, PUBLIC_PORT = 8080, 9191, 21000
+EXPOSED_PORT = 21700
 TAKEN_ID, TAKEN_CHECK = "instance-1", "check-1"
 MOVING_APP_PORT, MOVING_UPSTREAM_PORT = 8081, 9192
 SILENT_PORT, REDIRECT_PORT, AGENT_PORT = 9000, 9001, 8500
@@ -246,6 +247,33 @@ def intrude(t, app_port, upstream_port):
     t.must("PUT", f"agent/service/deregister/{name}")
 
 
+def exposed_paths(t):
+    """A path or a check must not open the bystander's ports, or listen on them."""
+    name = f"ads-exposed{time.time_ns()}"
+
+    def expose(settings, **more):
+        return t.register(name, Name=name, Port=SILENT_PORT, **more, Connect={"SidecarService": {
+            "Port": 22030, "Proxy": {"Expose": settings}}})
+
+    def path(listener, target):
+        return {"Paths": [{"Path": "/orders", "ListenerPort": listener, "LocalPathPort": target}]}
+    for port, why in ((APP_PORT, "another service"), (UPSTREAM_PORT, "another service"),
+                      (EXPOSED_PORT, "another service"), (AGENT_PORT, "the agent itself")):
+        refused(expose(path(port, SILENT_PORT)), why)
+        refused(expose(path(22031, port)), why)
+    # The agent accepts a check of another host, but exposes it on this one.
+    accepted(expose({"Checks": True}, Checks=[
+        {"HTTP": f"http://10.0.0.200:{port}/orders", "Interval": "1s"}
+        for port in (APP_PORT, UPSTREAM_PORT)]))
+    until(lambda: str(t.must("GET", "disco/sidecars")).count("cannot connect to 127.0.0.1:") >= 2,
+          "both checks are left out")
+    t.must("PUT", f"agent/service/deregister/{name}")
+    for request in "GET /orders", "GET /planted-up/../orders", "GET /planted-up":
+        with socket.create_connection((HOST, EXPOSED_PORT), HANGS_S) as s:
+            s.sendall(f"{request} HTTP/1.1\r\n\r\nGET /orders HTTP/1.1\r\n\r\n".encode())
+            expect((b" 200 " in s.recv(100)) == request.endswith("up"), request)
+
+
 def intrusions(t):
     intrude(t, APP_PORT, UPSTREAM_PORT)
 
@@ -398,7 +426,7 @@ def logged_requests(t):
         t.must("DELETE", "config/service-defaults/ads" + "x" * 1000)
 
 
-PORT_ACTIONS = [port_claims, intrusions, aimed_checks, checks_of_applications]
+PORT_ACTIONS = [port_claims, intrusions, aimed_checks, checks_of_applications, exposed_paths]
 ACTIONS = PORT_ACTIONS if os.environ.get("ONLY_PORTS") == "true" else PORT_ACTIONS + [
     registrations, tags, large_checks, taken_ids, spellings, sidecars, slow_checks,
     external_checks, keys, sessions, events, leases, blocking_queries, unread_responses,

@@ -185,7 +185,7 @@ START_TEST(a_stored_service_needs_no_server)
 	struct agent_error	 failure;
 
 	found = RIGHTS_REFUSED;
-	ck_assert_int_eq(agent_restore_service(a, &svc, "t", &failure), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, "t", true, &failure), 0);
 	ck_assert(!is_withheld(a, "s"));
 	end(a);
 }
@@ -245,7 +245,7 @@ START_TEST(a_stored_service_beyond_the_quota_is_named)
 		for (size_t i = 0; i < each; i++)
 			xasprintf(VEC_ADD(&svc.tags), "%*zu",
 			    WEIGHT_SERVICE_BYTES - 10, i);
-		ck_assert_int_eq(agent_restore_service(a, &svc, "t", &failure),
+		ck_assert_int_eq(agent_restore_service(a, &svc, "t", true, &failure),
 		    0);
 	}
 	ck_assert_pstr_eq(agent_over_quota(a), "service ads");
@@ -265,7 +265,7 @@ START_TEST(stored_checks_copy_tags_only_up_to_the_quota)
 
 	for (int i = 0; i < 400; i++)
 		xasprintf(VEC_ADD(&svc.tags), "%*d", WEIGHT_CHECK_BYTES, i);
-	ck_assert_int_eq(agent_restore_service(a, &svc, "t", &failure), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, "t", true, &failure), 0);
 	for (int i = 0; i < QUOTA_NODE_CHECKS / 400 + 2; i++) {
 		chk = (struct health_check){ .service_id = xstrdup("s") };
 		xasprintf(&chk.check_id, "%d", i);
@@ -294,7 +294,7 @@ START_TEST(only_so_many_stored_spellings_of_an_id_load)
 			id[bit] = (i >> bit & 1) != 0 ? 'A' : 'a';
 		svc = (struct node_service){ .id = xstrdup(id),
 		    .service = xstrdup(i < 300 ? "ads" : "web") };
-		services += agent_restore_service(a, &svc, "t", &failure) == 0;
+		services += agent_restore_service(a, &svc, "t", true, &failure) == 0;
 		chk = (struct health_check){ .check_id = xstrdup(id),
 		    .service_id = xstrdup(i < 300 ? "aaaaaaaaa" : id) };
 		checks += agent_restore_check(a, &chk, &def, "t", 0, 0,
@@ -320,7 +320,7 @@ START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
 	struct agent_error	 failure;
 
 	admission_restore_unknown(a);
-	ck_assert_int_eq(agent_restore_service(a, &svc, "new", &failure), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, "new", true, &failure), 0);
 	from_json(&health_check_schema, "{\"CheckID\":\"service:s\",\"Name\":"
 	    "\"c\",\"ServiceID\":\"s\",\"ServiceName\":\"ads\"}", &chk);
 	from_json(&check_def_schema,

@@ -625,7 +625,7 @@ START_TEST(file_wins_over_what_the_api_left)
 	svc.id = xstrdup("web");
 	svc.service = xstrdup("web");
 	svc.port = 2;
-	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, &failure), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, true, &failure), 0);
 	ck_assert_int_eq(agent_service_find(a, "web")->svc.port, 1);
 	expect(&e, "drop service web\n");
 	agent_free(a);

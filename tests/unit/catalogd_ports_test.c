@@ -156,7 +156,7 @@ restore(const struct service_def *def)
 		service_check_resolve(&svc, checks[0], 0, 1, &chk);
 		schema_copy(&check_def_schema, &copy, checks[0]);
 	}
-	ck_assert_int_eq(agent_restore_service(a, &svc, def->token, &err), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, def->token, true, &err), 0);
 	if (n == 1)
 		ck_assert_int_eq(agent_restore_check(a, &chk, &copy, def->token,
 		    0, now, &err), 0);
@@ -777,7 +777,7 @@ offer_ports(const char *name, int id, const char *token)
 		svc.ports.item[i].port = 1000 + i;
 	}
 	if (token == NULL)
-		return agent_restore_service(a, &svc, NULL, &err);
+		return agent_restore_service(a, &svc, NULL, true, &err);
 	rc = agent_ports_admit(a, &svc, NULL, NULL, acl_of(token), now, &err);
 	schema_clear(&node_service_schema, &svc);
 	return rc;

@@ -144,10 +144,11 @@ add_caller(struct world *w, const char *name, const char *uri)
 }
 
 static void
-on_bind(const char *id, const char *address, void *arg)
+on_bind(const struct sidecar_socket *request, void *arg)
 {
 	(void)arg;
-	ck_abort_msg("%s has lost its socket for %s", id, address);
+	ck_abort_msg("%s has lost its socket for %s", request->id,
+	    request->address);
 }
 
 /* Fills a table with intentions that deny one caller or none. */
@@ -931,10 +932,9 @@ START_TEST(only_sidecars_with_the_same_certificate_share_keys)
 END_TEST
 
 static void
-count_bind(const char *id, const char *address, void *arg)
+count_bind(const struct sidecar_socket *request, void *arg)
 {
-	(void)id;
-	(void)address;
+	(void)request;
 	++*(int *)arg;
 }
 

@@ -13,6 +13,7 @@
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/request.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
 #include "common/base/duration.h"
@@ -72,6 +73,18 @@ agent_service_of(const struct node_service *s, struct agent_service *out)
 	struct agent_service	borrowed = borrow_service(s);
 
 	schema_copy(&agent_service_schema, out, &borrowed);
+}
+
+/* With exposed, the result has the paths that are in effect. */
+static void
+show_service(const struct local_service *s, bool exposed,
+    struct agent_service *out)
+{
+	struct node_service view;
+
+	agent_exposed_view(s, &view);
+	agent_service_of(exposed ? &view : &s->svc, out);
+	free(view.proxy.expose.paths.p);
 }
 
 static char *
@@ -240,6 +253,7 @@ struct hash_wait {
 	struct agent_wait	 base;
 	char			*id, *hash;
 	uint64_t		 gen;	/* the version that had this hash */
+	bool			 exposed;
 };
 
 static bool	 hash_over(void *, uint64_t);
@@ -276,6 +290,7 @@ wait_for_hash(struct api_request *r, const struct agent_id *id)
 	api_judge_again(&w->base, r);
 	w->id = xstrdup(id->id);
 	w->hash = xstrdup(id->hash);
+	w->exposed = id->exposed;
 }
 
 /* 0: answered, or (hash given and still the same) waits; -1: the error. */
@@ -291,7 +306,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		    "unknown service ID: %s", str_or(id->id, ""));
 	if (!may_read_service(r->acl, s))
 		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
-	agent_service_of(&s->svc, &out);
+	show_service(s, id->exposed, &out);
 	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
 		free(hash);
@@ -320,7 +335,7 @@ hash_over(void *arg, uint64_t now)
 		return true;
 	if (s->version == w->gen)
 		return false;
-	agent_service_of(&s->svc, &out);
+	show_service(s, w->exposed, &out);
 	hash = hash_text(w->base.api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);
@@ -334,7 +349,9 @@ static void
 hash_answer(void *arg, uint64_t now)
 {
 	struct hash_wait	*w = arg;
-	struct agent_id		 id = { .id = xstrdup(w->id) };
+	struct agent_id		 id = {
+		.id = xstrdup(w->id), .exposed = w->exposed
+	};
 	struct api_request	 r;
 
 	api_resume(&w->base, now, &r);

@@ -1,0 +1,13 @@
+/*
+ * The setting expose.checks of a proxy.  Each HTTP or gRPC check of the service
+ * behind it gets a listener of the proxy, and connects there instead.
+ */
+#ifndef CATALOGD_AGENT_EXPOSE_CHECKS_H
+#define CATALOGD_AGENT_EXPOSE_CHECKS_H
+
+#include "catalogd/agent/agent.h"
+
+/* Updates the proxies and the checks after agent_exposed_changed(). */
+void agent_expose_checks(struct agent *);
+
+#endif

@@ -1,0 +1,81 @@
+/*
+ * The exposed paths that are in effect for a proxy; see exposed.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/exposed.h"
+#include "common/codec/msgpack.h"
+
+/* Returns the length of a list, and sets the cursor to its elements. */
+static size_t
+open_list(const struct bytes *list, struct rbuf *elements)
+{
+	size_t n = 0;
+
+	rb_init(elements, list->p, list->n);
+	if (list->n > 0 && mp_peek(elements) == MP_ARRAY)
+		n = mp_get_array(elements);
+	if (n == 0)
+		rb_init(elements, "", 0);
+	return n;
+}
+
+void
+agent_exposed_view(const struct local_service *s, struct node_service *view)
+{
+	const struct bytes	*listed = &s->svc.proxy.expose.paths;
+	struct rbuf		 first, second;
+	struct wbuf		 w;
+
+	*view = s->svc;
+	memset(&view->proxy.expose, 0, sizeof(view->proxy.expose));
+	if (s->exposes_nothing || (listed->n == 0 && s->check_paths.n == 0))
+		return;
+	wb_init(&w, 0);
+	mp_array(&w, open_list(listed, &first) +
+	    open_list(&s->check_paths, &second));
+	wb_bytes(&w, first.p, first.n);
+	wb_bytes(&w, second.p, second.n);
+	bytes_set(&view->proxy.expose.paths, w.p, w.len);
+	wb_free(&w);
+}
+
+bool
+agent_exposed_is_inactive(const struct local_service *s)
+{
+	struct rbuf elements;
+
+	return s->exposes_nothing && (s->svc.proxy.expose.checks ||
+	    open_list(&s->svc.proxy.expose.paths, &elements) > 0);
+}
+
+/* The target is a URL, or "HOST:PORT/SERVICE" for gRPC. */
+void
+agent_exposed_reroute(const struct local_check *c, struct msg_check *m)
+{
+	const char	*host, *end, *at;
+	char		*target;
+
+	if (c->exposed_at == NULL || m->target == NULL ||
+	    (c->kind != CHECK_HTTP && c->kind != CHECK_GRPC))
+		return;
+	host = strstr(m->target, "://");
+	host = host != NULL ? host + strlen("://") : m->target;
+	end = host + strcspn(host, "/?#");
+	if ((at = memrchr(host, '@', (size_t)(end - host))) != NULL)
+		host = at + 1;
+	xasprintf(&target, "%.*s%s%s", (int)(host - m->target), m->target,
+	    c->exposed_at, end);
+	free(m->target);
+	m->target = target;
+}
+
+void
+agent_exposed_changed(struct agent *a, const struct local_service *s)
+{
+	if (!a->exposes_checks && (s == NULL || !s->svc.proxy.expose.checks))
+		return;
+	a->exposed_stale = true;
+	agent_wake_by(a, 0);
+}

@@ -1,0 +1,24 @@
+/*
+ * The exposed paths that are in effect for a proxy.  They can differ from those
+ * of its registration in two ways.  A registration that was stored before disco
+ * served such paths exposes nothing, and the agent adds a path for each exposed
+ * check (expose_checks.h).
+ */
+#ifndef CATALOGD_AGENT_EXPOSED_H
+#define CATALOGD_AGENT_EXPOSED_H
+
+#include "catalogd/agent/agent.h"
+
+/*
+ * Fills in the service with those paths.  The caller frees only
+ * view->proxy.expose.paths.p, and the rest is borrowed.
+ */
+void agent_exposed_view(const struct local_service *, struct node_service *view);
+/* Returns true if the service has settings to expose that have no effect. */
+bool agent_exposed_is_inactive(const struct local_service *);
+/* Aims a run of the check at the listener that exposes it, if there is one. */
+void agent_exposed_reroute(const struct local_check *, struct msg_check *);
+/* Call this after a change of a service, or with NULL after one of a check. */
+void agent_exposed_changed(struct agent *, const struct local_service *);
+
+#endif

@@ -1,0 +1,130 @@
+/*
+ * Installs the rules that redirect traffic; see redirect.h.  iptables-restore
+ * replaces a whole table at once, or changes nothing.
+ */
+#include <sys/mman.h>
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "discoctl/proxy/redirect.h"
+
+#define OUTPUT_MAX	(16U << 20)
+#define NOT_EXECUTED	127
+
+/* Returns a file in memory that holds the text, and is open at its start. */
+static int
+memory_file(const char *text)
+{
+	const int fd = memfd_create("rules", MFD_CLOEXEC);
+
+	if (fd == -1 || fd_write_all(fd, text, strlen(text)) == -1 ||
+	    lseek(fd, 0, SEEK_SET) == -1)
+		fatal("cannot create a temporary file");
+	return fd;
+}
+
+/* The caller's PATH may lack the directories of an administrator's programs. */
+__attribute__((noreturn)) static void
+execute(const char *program, const char *option, int in, int out)
+{
+	char *path;
+
+	xasprintf(&path, "%s:/usr/sbin:/sbin",
+	    str_or(getenv("PATH"), "/usr/bin"));
+	if (dup2(in, STDIN_FILENO) != -1 && dup2(out, STDOUT_FILENO) != -1 &&
+	    dup2(out, STDERR_FILENO) != -1 && setenv("PATH", path, 1) == 0)
+		execlp(program, program, option, (char *)NULL);
+	_exit(NOT_EXECUTED);
+}
+
+/*
+ * Returns NULL or a reason.  If output is not NULL, it gets what the program has
+ * printed.  The caller frees both.
+ */
+static char *
+run(const char *program, const char *option, const char *input, char **output)
+{
+	const int	 in = memory_file(input), out = memory_file("");
+	const pid_t	 pid = fork();
+	char		*text, *why = NULL;
+	int		 status = 0;
+
+	if (pid == 0)
+		execute(program, option, in, out);
+	if (pid == -1 || waitpid(pid, &status, 0) == -1 ||
+	    lseek(out, 0, SEEK_SET) == -1 ||
+	    (text = fd_read(out, OUTPUT_MAX, NULL)) == NULL)
+		fatal("cannot run %s", program);
+	close(in);
+	close(out);
+	if (WIFEXITED(status) && WEXITSTATUS(status) == NOT_EXECUTED)
+		xasprintf(&why, "cannot run %s; install iptables", program);
+	else if (status != 0)
+		xasprintf(&why, "%s failed: %.*s", program,
+		    (int)strcspn(text, "\n"), text);
+	if (output != NULL)
+		*output = text;
+	else
+		free(text);
+	return why;
+}
+
+static char *
+restore(const struct redirect *r, bool ipv6, const char *saved)
+{
+	struct wbuf	 w;
+	char		*rules, *why;
+
+	wb_init(&w, 0);
+	redirect_rules(r, ipv6, saved, &w);
+	rules = wb_detach_str(&w);
+	why = run(ipv6 ? "ip6tables-restore" : "iptables-restore", "--wait",
+	    rules, NULL);
+	free(rules);
+	return why;
+}
+
+static char *
+enter(const char *netns)
+{
+	const int	 fd = open(netns, O_RDONLY | O_CLOEXEC);
+	char		*why = NULL;
+
+	if (fd == -1 || setns(fd, CLONE_NEWNET) == -1)
+		xasprintf(&why, "cannot enter the network namespace %s: %s",
+		    netns, strerror(errno));
+	if (fd != -1)
+		close(fd);
+	return why;
+}
+
+char *
+redirect_apply(const struct redirect *r, const char *netns)
+{
+	const bool	 has_ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
+	char		*saved4 = NULL, *saved6 = NULL;
+	char		*why = redirect_fault(r);
+
+	if (why == NULL && !str_empty(netns))
+		why = enter(netns);
+	if (why == NULL)
+		why = run("iptables-save", "--table=nat", "", &saved4);
+	if (why == NULL && has_ipv6)
+		why = run("ip6tables-save", "--table=nat", "", &saved6);
+	if (why == NULL)
+		why = restore(r, false, saved4);
+	if (why == NULL && has_ipv6 && (why = restore(r, true, saved6)) != NULL)
+		free(restore(NULL, false, saved4));
+	free(saved4);
+	free(saved6);
+	return why;
+}

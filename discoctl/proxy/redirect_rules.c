@@ -1,0 +1,200 @@
+/*
+ * The text of the rules that redirect traffic; see redirect.h.  The chains have
+ * the names that Consul gives them, so these rules replace Consul's.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/model/cidr.h"
+#include "common/proxy/describe.h"
+#include "discoctl/proxy/redirect.h"
+
+#define CHAIN_PREFIX	"CONSUL_"
+#define INBOUND		CHAIN_PREFIX "PROXY_INBOUND"
+#define OUTBOUND	CHAIN_PREFIX "PROXY_OUTPUT"
+#define DNS		CHAIN_PREFIX "DNS_REDIRECT"
+#define DIGITS		"0123456789"
+#define LETTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+SCHEMA_DEFINE(redirect, REDIRECT)
+
+/* ---- validation; iptables checks the values, and these only their form ---- */
+
+static bool
+is_word(const char *text, const char *characters)
+{
+	return !str_empty(text) && text[strspn(text, characters)] == '\0';
+}
+
+/* Nomad can pass -1 for a port that it has not mapped. */
+static bool
+is_port(const char *text)
+{
+	return is_word(text, DIGITS ":") || str_equal(text, "-1");
+}
+
+static bool
+is_user(const char *text)
+{
+	return is_word(text, DIGITS LETTERS "_.-") && *text != '-';
+}
+
+static bool
+is_network(const char *text)
+{
+	struct prefix prefix;
+
+	return is_word(text, DIGITS "abcdefABCDEF.:/") &&
+	    prefix_parse(text, &prefix) == 0;
+}
+
+static char *
+find_invalid(const struct strs *list, bool (*is_valid)(const char *),
+    const char *what)
+{
+	char *why = NULL;
+
+	for (size_t i = 0; i < list->n && why == NULL; i++)
+		if (!is_valid(list->item[i]))
+			xasprintf(&why, "\"%.100s\" is not %s",
+			    str_or(list->item[i], ""), what);
+	return why;
+}
+
+static bool
+is_in_range(int64_t port)
+{
+	return port >= 0 && port <= UINT16_MAX;
+}
+
+char *
+redirect_fault(const struct redirect *r)
+{
+	char *why;
+
+	if (!is_user(r->proxy_uid))
+		return xstrdup("the proxy's user is missing or invalid");
+	if (r->inbound_port == 0)
+		return xstrdup("the proxy's inbound port is missing");
+	if (!is_in_range(r->inbound_port) || !is_in_range(r->outbound_port) ||
+	    !is_in_range(r->dns_port))
+		return xstrdup("a port is not between 1 and 65535");
+	if (!str_empty(r->dns_ip) &&
+	    (!is_word(r->dns_ip, DIGITS ".") || !addr_is_ip(r->dns_ip)))
+		return xstrdup("the address for DNS is not an IPv4 address");
+	why = find_invalid(&r->skip_inbound, is_port, "a port");
+	if (why == NULL)
+		why = find_invalid(&r->skip_outbound, is_port, "a port");
+	if (why == NULL)
+		why = find_invalid(&r->skip_networks, is_network, "a network");
+	if (why == NULL)
+		why = find_invalid(&r->skip_uids, is_user, "a user");
+	return why;
+}
+
+/* ---- rules ---- */
+
+static void
+skip_ports(const char *chain, const struct strs *ports, struct wbuf *out)
+{
+	for (size_t i = 0; i < ports->n; i++)
+		if (*ports->item[i] != '-')
+			wb_printf(out, "-A %s -p tcp --dport %s -j RETURN\n",
+			    chain, ports->item[i]);
+}
+
+static void
+write_inbound(const struct redirect *r, struct wbuf *out)
+{
+	wb_str(out, ":" INBOUND " - [0:0]\n"
+	    "-A PREROUTING -p tcp -j " INBOUND "\n");
+	skip_ports(INBOUND, &r->skip_inbound, out);
+	wb_printf(out, "-A " INBOUND " -p tcp -j REDIRECT --to-ports %" PRId64
+	    "\n", r->inbound_port);
+}
+
+/*
+ * With a port, only the queries to the given address change their port.  Without
+ * one, all queries go to that address.
+ */
+static void
+write_dns(const struct redirect *r, struct wbuf *out)
+{
+	static const char *const	 protocols[] = { "udp", "tcp" };
+	const char			*ip = str_or(r->dns_ip, "127.0.0.1");
+
+	if (str_empty(r->dns_ip) && r->dns_port == 0)
+		return;
+	wb_str(out, ":" DNS " - [0:0]\n");
+	for (size_t i = 0; i < NELEM(protocols); i++) {
+		wb_printf(out, "-A OUTPUT -p %s --dport 53 -j " DNS "\n",
+		    protocols[i]);
+		wb_printf(out, "-A " DNS " -p %s ", protocols[i]);
+		if (r->dns_port == 0)
+			wb_printf(out, "-j DNAT --to-destination %s\n", ip);
+		else
+			wb_printf(out, "-d %s -j DNAT --to-destination %s:%"
+			    PRId64 "\n", ip, ip, r->dns_port);
+	}
+}
+
+static void
+skip_user(const char *user, struct wbuf *out)
+{
+	wb_printf(out, "-A " OUTBOUND " -m owner --uid-owner %s -j RETURN\n",
+	    user);
+}
+
+static void
+write_outbound(const struct redirect *r, struct wbuf *out)
+{
+	wb_str(out, ":" OUTBOUND " - [0:0]\n"
+	    "-A OUTPUT -p tcp -j " OUTBOUND "\n"
+	    "-A " OUTBOUND " -d 127.0.0.0/8 -j RETURN\n");
+	skip_user(r->proxy_uid, out);
+	for (size_t i = 0; i < r->skip_uids.n; i++)
+		skip_user(r->skip_uids.item[i], out);
+	skip_ports(OUTBOUND, &r->skip_outbound, out);
+	for (size_t i = 0; i < r->skip_networks.n; i++)
+		if (strchr(r->skip_networks.item[i], ':') == NULL)
+			wb_printf(out, "-A " OUTBOUND " -d %s -j RETURN\n",
+			    r->skip_networks.item[i]);
+	wb_printf(out, "-A " OUTBOUND " -p tcp -j REDIRECT --to-ports %" PRId64
+	    "\n", r->outbound_port != 0 ? r->outbound_port :
+	    SIDECAR_OUTBOUND_PORT);
+}
+
+/* Copies the lines that declare a chain or add a rule. */
+static void
+copy_saved(const char *saved, bool with_ours, struct wbuf *out)
+{
+	size_t n;
+
+	for (const char *p = saved; *p != '\0'; p += n + (p[n] == '\n')) {
+		n = strcspn(p, "\n");
+		if ((*p == ':' || *p == '-') && (with_ours ||
+		    memmem(p, n, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == NULL))
+			wb_printf(out, "%.*s\n", (int)n, p);
+	}
+}
+
+/*
+ * Virtual addresses are IPv4, so only inbound IPv6 is redirected.  It would
+ * otherwise reach an application that listens on all addresses.
+ */
+void
+redirect_rules(const struct redirect *r, bool ipv6, const char *saved,
+    struct wbuf *out)
+{
+	wb_str(out, "*nat\n");
+	copy_saved(saved, r == NULL, out);
+	if (r != NULL)
+		write_inbound(r, out);
+	if (r != NULL && !ipv6) {
+		write_dns(r, out);
+		write_outbound(r, out);
+	}
+	wb_str(out, "COMMIT\n");
+}
