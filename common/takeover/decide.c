@@ -147,19 +147,19 @@ static bool
 is_bound(const struct takeover_peer *p, const struct consul_tail *log,
     enum takeover_wait *why)
 {
+	/* A log that is current and not longer is a prefix of this one. */
+	bool	longer = p != NULL && p->tail.index > log->index;
+
 	if (p == NULL)
 		*why = WAIT_HALF_SILENT;
 	else if (!p->examined)
 		*why = WAIT_RESPONSES;
 	else if (!str_empty(p->leader) && !tail_has_address(log, p->leader))
 		*why = WAIT_HALF_LEADER;
-	else if (!is_current(&p->tail, log))
-		*why = WAIT_HALF_DIFFERS;
-	else if (p->tail.index <= log->index)
-		return true;	/* Its log is a prefix of this one. */
-	else if (p->tail.servers.n == 0)
+	else if (longer && p->tail.servers.n == 0)
 		*why = WAIT_HALF_UNKNOWN;
-	else if (!same_servers(log, &p->tail))
+	else if (!is_current(&p->tail, log) ||
+	    (longer && !same_servers(log, &p->tail)))
 		*why = WAIT_HALF_DIFFERS;
 	else
 		return true;

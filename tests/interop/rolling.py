@@ -15,7 +15,8 @@ import sys
 import time
 
 sys.path.insert(0, "tests/fault")
-from driver import ERRORS, Connection, Failure, Node, Refused, awaited, background, shell  # noqa: E402
+from driver import (ERRORS, Connection, Failure, Node, Refused, awaited, background,  # noqa: E402
+                    shell)
 
 T = os.environ["T"]
 VOTERS = int(os.environ["VOTERS"])
@@ -66,10 +67,12 @@ class Host(Node):
     def write_forever(self, token):
         api = Connection(self, 2)
         for number in itertools.count():
-            key, began, life, product = "w/%s/%d" % (self, number), time.monotonic(), self.life, self.runs
+            key = "w/%s/%d" % (self, number)
+            began, life, product = time.monotonic(), self.life, self.runs
             try:
                 if api.send_request("PUT", "kv/" + key, token, b"1")[0].strip() == b"true":
-                    self.acknowledged.append((key, began, time.monotonic(), product if life == self.life else None))
+                    product = product if life == self.life else None
+                    self.acknowledged.append((key, began, time.monotonic(), product))
             except ERRORS:
                 pass
             time.sleep(0.3)
@@ -89,7 +92,8 @@ class Site:
             host.start("disco" if host is self.clients[1] else "consul")
         first = self.servers[0]
         self.token = awaited(self.bootstrap, first)
-        awaited(first.put, "acl/policy", self.token, {"Name": "agent", "Rules": 'node_prefix "" { policy = "write" }'})
+        awaited(first.put, "acl/policy", self.token,
+                {"Name": "agent", "Rules": 'node_prefix "" { policy = "write" }'})
         awaited(first.put, "acl/token", self.token,
                 {"SecretID": os.environ["AGENT_TOKEN"], "Policies": [{"Name": "agent"}]})
         self.await_voters(VOTERS)
@@ -109,7 +113,8 @@ class Site:
     def lock(self, host, checks):
         session = awaited(host.put, "session/create", self.token, {"Checks": checks})["ID"]
         key = "lock/%s" % host
-        verdict(awaited(host.put, "kv/%s?acquire=%s" % (key, session), self.token), "%s has a lock" % host)
+        locked = awaited(host.put, "kv/%s?acquire=%s" % (key, session), self.token)
+        verdict(locked, "%s has a lock" % host)
         self.locks[key] = session
 
     def running(self, product):
@@ -124,7 +129,8 @@ class Site:
 
     def await_writes(self, hosts):
         now = time.monotonic()
-        until("%s acknowledge writes" % hosts, lambda: all(host.first_write_after(now) for host in hosts))
+        until("%s acknowledge writes" % hosts,
+              lambda: all(host.first_write_after(now) for host in hosts))
 
     def count_takeovers(self):
         count = sum(host.log().count(TAKEOVER) for host in self.servers) - self.takeovers
@@ -161,26 +167,30 @@ class Site:
 
 
 def refuses_consul(host):
-    shell("check", "Consul refuses to start on %s" % host, "fails_with", "mdb", "run_as", host.name, "consul")
+    shell("check", "Consul refuses to start on %s" % host,
+          "fails_with", "mdb", "run_as", host.name, "consul")
 
 
 def stop_for_features(site):
     host, other = site.servers[:2]
-    awaited(other.put, "config", site.token, {"Kind": "service-defaults", "Name": "web", "Protocol": "http"})
+    awaited(other.put, "config", site.token,
+            {"Kind": "service-defaults", "Name": "web", "Protocol": "http"})
     awaited(other.put, "config", site.token, ROUTER)
     awaited(host.get, "config/service-router/web?stale", site.token)
     host.stop("TERM")
-    shell("check", "the first server lists a feature that disco lacks", "fails_with", "HTTP routing (1)",
-          "run_as", host.name, "disco")
+    shell("check", "the first server lists a feature that disco lacks", "fails_with",
+          "HTTP routing (1)", "run_as", host.name, "disco")
     with open(T + "/accept.json", "w") as file:
         json.dump({"accept_feature_loss": True}, file)
     shell("start_as", host.name, "disco", "-config-file", T + "/accept.json")
-    shell("eventually", "with the key, it waits as a standby", "doctor_says", host.name, "standby", site.token)
+    shell("eventually", "with the key, it waits as a standby",
+          "doctor_says", host.name, "standby", site.token)
     host.stop("KILL")
     awaited(other.put, "config/service-router/web", site.token, method="DELETE")
     host.start("consul")
     site.await_writes([host])
-    until("Consul is put back, and catches up", lambda: not host.get("config/service-router?stale", site.token))
+    until("Consul is put back, and catches up",
+          lambda: not host.get("config/service-router?stale", site.token))
     site.await_voters(VOTERS)
 
 
@@ -201,7 +211,8 @@ def replace_in_order(site):
               % (other, other.first_write_after(host.started) - host.started))
     last = site.running("consul")[0]
     health = awaited(host.get, "health/node/%s" % last, site.token)
-    verdict([check["Status"] for check in health] == ["passing"], "the last Consul server's node is healthy", health)
+    verdict([check["Status"] for check in health] == ["passing"],
+            "the last Consul server's node is healthy", health)
     site.replace(last, "TERM")
     site.verify_upgrade()
 
@@ -213,7 +224,8 @@ def lose_a_log(site):
     os.rename(host.data + "/catalog/raft", host.data + "/catalog/lost")
     host.start("disco")
     site.await_writes([host])
-    until("the founder has lost its log, and joins again", lambda: os.path.exists(host.data + "/catalog/raft/meta"))
+    until("the founder has lost its log, and joins again",
+          lambda: os.path.exists(host.data + "/catalog/raft/meta"))
     site.await_voters(VOTERS)
     verdict(site.count_takeovers() == 0, "it has not imported Consul's log again")
 
@@ -238,7 +250,8 @@ def orderly():
         host.stop("KILL")
     first = site.servers[0]
     first.start("disco")
-    until("a standby logs what it waits for", lambda: "have 1 of Consul's %d votes" % VOTERS in first.log())
+    until("a standby logs what it waits for",
+          lambda: "have 1 of Consul's %d votes" % VOTERS in first.log())
     verdict(not first.is_fenced(), "it has set no fence")
     for host in site.servers[1:]:
         host.start("disco")
@@ -286,8 +299,8 @@ class Faults:
         """Removes a server from Consul's configuration.  Consul adds it again while it lives."""
         try:
             if not self.site.count_takeovers():
-                self.site.clients[1].put("operator/raft/peer?address=%s:8300" % host.address, self.site.token,
-                                         method="DELETE")
+                self.site.clients[1].put("operator/raft/peer?address=%s:8300" % host.address,
+                                         self.site.token, method="DELETE")
         except ERRORS as error:
             shell("say", "Consul has not removed it: %s" % error)
         return lambda: None
