@@ -316,7 +316,7 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=30 tests/fault/convergence-datacenters
 	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 VOTERS=3 tests/fault/year
 	$(MAKE) $(BUILD)/tests/unit/common_takeover_test
-	DEEPER=1 $(BUILD)/tests/unit/common_takeover_test
+	DEEPER=1 CK_FORK=no $(BUILD)/tests/unit/common_takeover_test
 	BUILD=$(BUILD) VOTERS=5 tests/interop/rolling
 	for i in 1 2 3 4 5; do BUILD=$(BUILD) SEED=$$(date +%s) VOTERS=5 \
 	    tests/interop/rolling-faults || exit 1; done
