@@ -158,7 +158,12 @@ visit(struct search *s, const struct world *w)
 
 /* ---- Consul ---- */
 
-/* Commits what a majority has of the leader's own entries, and visits that. */
+/*
+ * Commits the leader's own entries that a majority has acknowledged, and visits
+ * that state.  A server in a later term may have them from another leader, so it
+ * does not count.  If it has acknowledged them, the search also tries the order
+ * in which the commit comes before the later election.
+ */
 static void
 commit(struct search *s, struct world w, unsigned leader)
 {
@@ -169,7 +174,8 @@ commit(struct search *s, struct world w, unsigned leader)
 	    TERM(l->entry[n - 1]) == w.term[leader]; n--) {
 		holders = 0;
 		EACH(i, voters)
-			holders += share(l, &w.log[i], n);
+			holders += w.term[i] == w.term[leader] &&
+			    share(l, &w.log[i], n);
 		if (2 * holders <= count(voters))
 			continue;
 		if (!share(l, &w.committed, w.committed.n))
