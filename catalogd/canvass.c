@@ -311,8 +311,10 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 	rb_init(&r, body, status == CALL_OK ? len : 0);
 	leader = mp_get_raw(&r, &n);
 	if (!rb_ok(&r) || n >= ADDR_TEXT_MAX) {
-		log_debug("standby: %s does not respond: %s", c->last.address,
-		    str_or(error, "invalid response"));
+		if (c->last.kind != TAKEOVER_SILENT)
+			log_warnx("standby: the server at %s does not respond: "
+			    "%s", c->last.address,
+			    str_or(error, "invalid response"));
 		finish(c, TAKEOVER_SILENT);
 		return;
 	}

@@ -471,7 +471,9 @@ on_dialled(struct stream *s, const char *why, void *arg)
 
 	conn->dial = NULL;
 	if (s == NULL) {
-		log_warnx("server %s: cannot connect: %s", conn->id.name, why);
+		if (!conn->id.quiet)
+			log_warnx("server %s: cannot connect: %s",
+			    conn->id.name, why);
 		conn_end(conn, POOL_DIAL, why);
 		return;
 	}
@@ -506,6 +508,7 @@ conn_dial(const struct dialler *d, const struct server_id *id,
 	conn->id.addr = id->addr;
 	conn->id.disco = id->disco;
 	conn->id.use_tls = id->use_tls;
+	conn->id.quiet = id->quiet;
 	TAILQ_INIT(&conn->calls);
 	TAILQ_INIT(&conn->waiting);
 	TAILQ_INIT(&conn->idle);

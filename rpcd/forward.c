@@ -443,6 +443,7 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	if (m->target == CALL_ADDRESS &&
 	    addr_parse(c->fixed, 0, &c->direct.addr) == 0) {
 		c->direct.name = c->fixed;
+		c->direct.quiet = true;
 		c->direct.use_tls = (m->flags & CALL_TLS) != 0;
 	}
 	if (m->target == CALL_DC)

@@ -23,6 +23,7 @@ struct server_id {
 	bool			 use_tls;	/* says so in its tags */
 	bool			 disco;		/* not Consul's */
 	bool			 suspect;	/* it has missed a probe */
+	bool			 quiet;		/* the caller logs failures */
 };
 
 struct servers;
