@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/api/origins.h"
 #include "catalogd/context.h"
 #include "catalogd/credentials.h"
 #include "common/base/duration.h"
@@ -31,6 +32,7 @@ struct credential {
 	const char		*service;	/* empty for a node's check */
 	const char		*owner;		/* a sidecar's destination */
 	enum agent_source	 source;
+	const char		*file;		/* NULL if it is not known */
 };
 
 /* Returns true, and writes the time that is left, if it is below within_ns. */
@@ -84,14 +86,18 @@ advise(enum condition_kind kind, const struct credential *t)
 
 	if (str_empty(t->service))
 		return;
-	if (t->source == AGENT_FILE)
+	if (t->source == AGENT_FILE && t->file == NULL)
 		text = "Run \"discoctl acl service-token {}\" on a server, put "
 		    "its output into the definition of {2}, and run here: "
+		    "discoctl reload";
+	else if (t->source == AGENT_FILE)
+		text = "Run \"discoctl acl service-token {}\" on a server, put "
+		    "its output into the definition in {2}, and run here: "
 		    "discoctl reload";
 	else if (t->source == AGENT_CONTAINER)
 		text = "Set containers.token to a token that may write {} and "
 		    "the other containers' services, and run: discoctl reload";
-	condition_advise(kind, t->owner, text, t->owner, t->id);
+	condition_advise(kind, t->owner, text, t->owner, str_or(t->file, t->id));
 }
 
 static void
@@ -141,7 +147,8 @@ check_services(struct catalogd *c, uint64_t age_ms)
 		if (!s->deleted && s->refused == 0)
 			check_stored(c, &(struct credential){ s->token,
 			    "service", s->svc.id, s->svc.service,
-			    agent_owner_of(&s->svc), s->source }, age_ms);
+			    agent_owner_of(&s->svc), s->source,
+			    origins_file(c->agent, &s->svc) }, age_ms);
 }
 
 static void
@@ -158,8 +165,8 @@ check_checks(struct catalogd *c, uint64_t age_ms)
 			continue;
 		check_stored(c, &(struct credential){ k->token, "check",
 		    k->chk.check_id, k->chk.service_name, s != NULL ?
-		    agent_owner_of(&s->svc) : c->conf.node_name, k->source },
-		    age_ms);
+		    agent_owner_of(&s->svc) : c->conf.node_name, k->source,
+		    NULL }, age_ms);
 	}
 }
 

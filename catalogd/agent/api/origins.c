@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/api/origins.h"
 #include "catalogd/agent/api/request.h"
 
 static const char *const source_names[] = {
@@ -33,8 +34,8 @@ find_place(const struct strmap *places, const char *id)
 }
 
 /* A sidecar_service is in the file of the service that it belongs to. */
-static const char *
-file_of(const struct agent *a, const struct node_service *s)
+const char *
+origins_file(const struct agent *a, const struct node_service *s)
 {
 	const char	*file = find_place(&a->cat.service_places, s->id);
 
@@ -61,7 +62,7 @@ on_agent_origins(struct api_request *r)
 		row->port = s->svc.port;
 		row->source = xstrdup(source_names[s->source]);
 		if (s->source == AGENT_FILE && shows_files)
-			row->file = xstrdup(file_of(a, &s->svc));
+			row->file = xstrdup(origins_file(a, &s->svc));
 	}
 	api_answer(r, &agent_origins_schema, &out);
 	schema_clear(&agent_origins_schema, &out);
