@@ -568,6 +568,7 @@ START_TEST(only_tokens_with_a_large_share_wait_for_unread_bytes)
 	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 9 * len);
 	for (size_t i = 0; i < NELEM(r); i++) {
 		response_given(&r[i]);
+		asker_clear(&r[i].asker);
 		done(&r[i]);
 	}
 	done_all(&a);

@@ -1,5 +1,6 @@
 /*
- * The throttle for costly calls, with a clock that the test moves.
+ * The throttle for costly calls, with a clock that the test moves.  The slots
+ * are static, because a test may end while the throttle still refers to them.
  */
 #include "apid/rpc/throttle.h"
 #include "tests/unit/apid_cache_unit.h"
@@ -86,7 +87,7 @@ begin(void)
 
 START_TEST(two_large_answers_at_a_time)
 {
-	struct throttle_slot	t[4];
+	static struct throttle_slot t[4];
 
 	begin();
 	ck_assert(take(&t[0], 1, true));
@@ -106,7 +107,7 @@ END_TEST
 
 START_TEST(who_asks_for_little_never_waits)
 {
-	struct throttle_slot	t[3], u;
+	static struct throttle_slot t[3], u;
 
 	begin();
 	ck_assert(take(&u, 9, true));
@@ -121,7 +122,7 @@ END_TEST
 
 START_TEST(next_one_waits_until_clients_have_read)
 {
-	struct throttle_slot	t;
+	static struct throttle_slot t;
 
 	begin();
 	ck_assert(take(&t, 1, true));
@@ -136,7 +137,7 @@ END_TEST
 
 START_TEST(clients_that_do_not_read_hold_up_others_for_a_while_only)
 {
-	struct throttle_slot	t;
+	static struct throttle_slot t;
 
 	begin();
 	ck_assert(take(&t, 1, true));
@@ -188,7 +189,7 @@ END_TEST
 START_TEST(writes_of_others_pass_a_flood)
 {
 	const size_t		 len[] = { 1, BODY, 4u << 20 };
-	struct throttle_slot	 t;
+	static struct throttle_slot t;
 
 	for (size_t i = 0; i < NELEM(len); i++) {
 		size_t	 n = len[i] == 1 ? NELEM(flood) : 20;
@@ -210,7 +211,7 @@ END_TEST
 
 START_TEST(a_token_reads_and_reports_while_its_writes_wait)
 {
-	struct throttle_slot	 t;
+	static struct throttle_slot t;
 
 	begin_writes(FLOOD, BODY);
 	ck_assert(enter(&t, "ads", (struct rpc_message){ .method = "KVS.List",
@@ -229,7 +230,7 @@ END_TEST
 START_TEST(made_up_tokens_share_the_window_of_their_address)
 {
 	static char		 token[FLOOD][16];
-	struct throttle_slot	 t;
+	static struct throttle_slot t;
 	struct rpc_message	 m = { .method = "KVS.Apply", .body.len = SMALL,
 				    .asker.address = "10.0.0.9" };
 
@@ -248,7 +249,7 @@ END_TEST
 
 START_TEST(a_full_queue_refuses_its_largest_owner)
 {
-	struct throttle_slot	 t[BUSY];
+	static struct throttle_slot t[BUSY];
 	const size_t		 n = 400;
 
 	begin_writes(0, 0);
@@ -281,7 +282,7 @@ END_TEST
 
 START_TEST(large_reads_of_others_pass_a_flood)
 {
-	struct throttle_slot	 t[2];
+	static struct throttle_slot t[2];
 
 	begin_writes(0, 0);
 	for (size_t i = 0; i < FLOOD; i++)
@@ -299,7 +300,7 @@ END_TEST
 
 START_TEST(only_their_owner_waits_for_unread_responses)
 {
-	struct throttle_slot	 t;
+	static struct throttle_slot t;
 
 	begin_writes(0, 0);
 	unread = 100u << 20;
