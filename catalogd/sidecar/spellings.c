@@ -1,33 +1,20 @@
 /*
  * The limit on the spellings of an upstream's name; see spellings.h.
  */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/sidecar/spellings.h"
 #include "common/base/limit.h"
 #include "common/base/util.h"
-
-char *
-spellings_pair(const char *caller, const char *name)
-{
-	char *key, *p;
-
-	caller = str_or(caller, "");
-	name = str_or(name, "");
-	xasprintf(&key, "%zu %s %s", strlen(caller), caller, name);
-	for (p = strchr(key, '\0') - strlen(name); *p != '\0'; p++)
-		*p = (char)tolower((unsigned char)*p);
-	return key;
-}
+#include "common/model/owner.h"
 
 static void
 count(struct limit *all, const struct sidecar *sidecar, bool add)
 {
 	for (size_t i = 0; i < sidecar->upstreams.n; i++) {
 		const char *name = str_or(sidecar->upstreams.item[i].name, "");
-		char *pair = spellings_pair(sidecar->service, name);
+		char *pair = owner_of_pair(sidecar->service, name);
 
 		(add ? limit_add : limit_subtract)(all, pair, name, 1);
 		free(pair);
@@ -50,7 +37,7 @@ spellings_remove(struct limit *all, const struct sidecar *sidecar)
 static bool
 admit(struct limit *all, const char *caller, const char *name)
 {
-	char	*pair = spellings_pair(caller, name);
+	char	*pair = owner_of_pair(caller, name);
 	bool	 fits = limit_admits(all, pair, name, 1);
 
 	if (fits)

@@ -12,12 +12,6 @@
 
 struct limit;
 
-/*
- * Returns an allocated name for a calling service and a destination together.
- * It ignores the letter case of the destination.
- */
-char *spellings_pair(const char *caller, const char *name);
-
 /* Call these when a sidecar starts and stops following its upstreams. */
 void spellings_add(struct limit *, const struct sidecar *);
 void spellings_remove(struct limit *, const struct sidecar *);

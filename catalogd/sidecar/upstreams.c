@@ -13,11 +13,11 @@
 
 #include "catalogd/mirror/list.h"
 #include "catalogd/sidecar/selection.h"
-#include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
+#include "common/model/owner.h"
 #include "common/privsep/log_budget.h"
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
@@ -403,7 +403,7 @@ charge_subset(struct upstream *u, uint64_t copy)
 
 	if (u->filter == NULL || limit_is_held(&u->subset))
 		return true;
-	pair = spellings_pair(u->caller, u->target->service);
+	pair = owner_of_pair(u->caller, u->target->service);
 	xasprintf(&table, "%" PRIu64 " %d %s", copy, u->target->only_passing,
 	    u->target->filter_id);
 	fits = limit_take(u->all->subsets, &u->subset, pair, table, 1);

@@ -58,6 +58,19 @@ owner_of_token(struct owner_name *o, const char *accessor)
 	return o->text;
 }
 
+char *
+owner_of_pair(const char *caller, const char *destination)
+{
+	char *key, *p;
+
+	caller = str_or(caller, "");
+	destination = str_or(destination, "");
+	xasprintf(&key, "%zu %s %s", strlen(caller), caller, destination);
+	for (p = strchr(key, '\0') - strlen(destination); *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	return key;
+}
+
 uint64_t
 owner_hash_token(const void *secret, size_t len, uint64_t salt)
 {

@@ -33,6 +33,11 @@ const char *owner_of_check(struct owner_name *, const struct health_check *);
  * in.  All callers without an accessor are one owner too.
  */
 const char *owner_of_token(struct owner_name *, const char *accessor);
+/*
+ * Returns an allocated name for a calling service and a destination together.
+ * It ignores the letter case of the destination.
+ */
+char *owner_of_pair(const char *caller, const char *destination);
 
 /* Hashes a secret so that its spellings in upper and lower case are equal. */
 uint64_t owner_hash_token(const void *secret, size_t len, uint64_t salt);

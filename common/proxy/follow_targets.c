@@ -1,11 +1,11 @@
 /*
  * The targets that a discovery chain gives to an upstream; see follow_int.h.
  */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/follow_int.h"
 
@@ -14,17 +14,13 @@ static size_t
 charge_failovers(struct feed *feed, size_t wanted)
 {
 	struct limit	*limit = feed->group->failovers;
-	const char	*caller = feed->request.caller;
 	char		*owner;
 	size_t		 room;
 
 	limit_release(&feed->failovers);
 	if (wanted == 0)
 		return 0;
-	xasprintf(&owner, "%zu %s%s", strlen(caller), caller,
-	    feed->request.name);
-	for (char *p = strchr(owner, ' ') + 1 + strlen(caller); *p != '\0'; p++)
-		*p = (char)tolower((unsigned char)*p);
+	owner = owner_of_pair(feed->request.caller, feed->request.name);
 	room = FAILOVER_MAX - (size_t)limit_used_by(limit, owner, NULL);
 	limit_hold(limit, &feed->failovers, owner, NULL,
 	    wanted < room ? wanted : room);
