@@ -39,6 +39,7 @@
 #define PAGE_SECURITY	"docs/reference/security-model.md"
 #define PAGE_SERVERS	"docs/guides/operate.md"
 #define PAGE_SERVICES	"docs/guides/services.md"
+#define PAGE_SHARED	"docs/reference/limits.md#shared-limits"
 #define PAGE_TLS	"docs/guides/manual-security.md"
 #define PAGE_UPGRADE	"docs/guides/upgrade.md"
 
