@@ -31,8 +31,8 @@
 struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
 	RB_ENTRY(check)		 entry;
-	struct limit_share	 slot;		/* It waits for this first, */
-	struct poll_item	 start;		/* then for the processor. */
+	struct limit_share	 slot;		/* held during a run */
+	struct poll_item	 start;		/* waits for the processor */
 	struct poll_item	 result;	/* while catalogd is behind */
 	struct checks		*checks;
 	struct msg_check	 def;

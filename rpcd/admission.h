@@ -3,7 +3,7 @@
  * progress.  Each class of calls has a budget of its own, so blocking queries
  * cannot use up the room of reads, and neither can use up that of writes.
  *
- * A call belongs to the caller's address, and its token is the member.  Servers
+ * A call's owner is the caller's address, and its member is the token.  Servers
  * forward calls for many clients, and have a second budget of half the size.
  */
 #ifndef RPCD_ADMISSION_H

@@ -28,7 +28,7 @@ void asker_copy(struct asker *to, const struct asker *from);
 /* Also wipes the token. */
 void asker_clear(struct asker *);
 bool asker_same(const struct asker *, const struct asker *);
-/* Names the token as a member in limits, in any spelling.  Returns buf. */
+/* Writes a hash that is equal for all spellings of the token.  Returns buf. */
 const char *asker_member(const struct asker *, char buf[ASKER_NAME_MAX]);
 /* The hash of a question, made that of who asks it, too. */
 uint64_t asker_hash(const struct asker *, uint64_t question);

@@ -16,7 +16,7 @@ const char *agent_owner_of(const struct node_service *);
 /* Returns the owner of a registered service, or else AGENT_OWNER_NODE. */
 const char *agent_owner_of_id(struct agent *, const char *service_id);
 /*
- * Returns the name by which budgets know an owner.  As on the servers, it
+ * Returns the name by which limits know an owner.  As on the servers, it
  * covers both names that a service's token may write.
  */
 const char *agent_account(struct owner_name *, const char *owner);

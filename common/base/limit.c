@@ -13,6 +13,7 @@
 
 #define SIDECAR		"-sidecar-proxy"
 #define OWNERS_PART	32	/* The last 1/32 is only for smaller owners. */
+#define DIGITS_MAX	20	/* A size_t has no more in decimal. */
 #define RUNS_MAX	65536	/* Further calls join the newest run. */
 
 static const struct row {
@@ -36,7 +37,7 @@ struct limit {
 	TAILQ_HEAD(shares, limit_share) held;	/* the oldest first */
 	bool			 muted;
 
-	/* The shares of a rate are runs of calls by one owner. */
+	/* A rate has one share for each run of calls by the same owner. */
 	size_t			 runs;
 	double			 per_second;
 	double			 earned;	/* the fraction of a call */
@@ -130,6 +131,25 @@ limit_refuse(struct limit *l)
 
 /* ---- amounts ---- */
 
+/*
+ * Returns an allocated key for a member.  It begins with the digits of the
+ * owner's length, so that members of different owners never have the same key.
+ * Every RPC needs several keys, and asprintf() would double their cost.
+ */
+static char *
+member_key(const char *owner, const char *member)
+{
+	size_t	 len = strlen(owner), size = strlen(member) + 1;
+	char	*key = xmalloc(DIGITS_MAX + 1 + len + size), *p = key;
+
+	for (size_t n = len; n > 0; n /= 10)
+		*p++ = (char)('0' + n % 10);
+	*p++ = ' ';
+	memcpy(p, owner, len + 1);
+	memcpy(p + len, member, size);
+	return key;
+}
+
 /* Returns a share that is not held, and that the caller must clear. */
 static struct limit_share
 describe(const struct limit *l, const char *owner, const char *member,
@@ -143,7 +163,7 @@ describe(const struct limit *l, const char *owner, const char *member,
 		len -= n;
 	s.owner = xstrndup(owner, len);
 	if (member != NULL)
-		xasprintf(&s.key, "%zu %s%s", len, s.owner, member);
+		s.key = member_key(s.owner, member);
 	return s;
 }
 
@@ -155,7 +175,7 @@ clear(struct limit_share *s)
 	s->owner = s->key = NULL;
 }
 
-/* Returns true if the share's member would be added to or leave its owner. */
+/* Returns true if nothing is charged to the share's member. */
 static bool
 is_unused_member(const struct limit *l, const struct limit_share *s)
 {
@@ -183,6 +203,7 @@ has_room(const struct limit *l, const struct limit_share *s)
 	    limit_used(l) + s->amount <= l->size - l->size / OWNERS_PART);
 }
 
+/* With MEMBERS, an owner is charged 1 for each member that uses anything. */
 static void
 charge(struct limit *l, const struct limit_share *s)
 {
@@ -361,6 +382,7 @@ limit_victim(struct limit *l)
 	struct limit_share	*s, *victim = NULL;
 	int			 rank, best = -1;
 
+	/* The largest member ranks above the rest of its owner. */
 	TAILQ_FOREACH(s, &l->held, entry) {
 		if (owner != NULL && strcmp(s->owner, owner) != 0)
 			rank = 0;

@@ -3,9 +3,9 @@
  * limit.def.  When a limit is nearly full, its largest owner pays.
  *
  * An owner is any string that is not a secret.  It can be divided into members,
- * such as the tokens of an address, and then its largest member pays first.
- * Members cannot use the last 1/32 in this way, because they may be made up.
- * Pass NULL as the member of a limit that has none.
+ * such as the tokens of an address.  If the owner is refused, its smaller
+ * members are still admitted, except to the last 1/32 of the limit, because a
+ * caller can make members up.  Pass NULL as the member if a limit has none.
  *
  * The module has no clock and does no I/O.  Use it only on the loop's thread.
  */
@@ -25,9 +25,12 @@ enum limit_id {
 
 struct limit;
 
-/* What one user holds or waits for.  Embed it, zero it, and set its arg. */
+/*
+ * An amount that one object holds or waits for.  Embed it in the object, zero
+ * it, and release it before the object is freed.
+ */
 struct limit_share {
-	void			*arg;
+	void			*arg;		/* The caller sets this. */
 	bool			 pinned;	/* It must not be evicted. */
 	struct limit		*limit;		/* NULL after its release */
 	uint64_t		 amount;
@@ -43,7 +46,7 @@ void limit_free(struct limit *);
 void limit_resize(struct limit *, uint64_t size);
 /* Returns a row's queue, which the caller frees with fair_queue_free(). */
 struct fair_queue *limit_turns_new(enum limit_id);
-/* Has fn() called with the evidence whenever a limit that WARNS is applied. */
+/* Sets the function that reports a refusal by a limit whose signal is WARNS. */
 void limits_notify(void (*fn)(const char *name, const char *evidence));
 
 /* ---- amounts that the caller keeps track of ---- */
@@ -65,10 +68,10 @@ void limit_subtract(struct limit *, const char *owner, const char *member,
 
 /* ---- shares ---- */
 
-/* Replaces what the share held, even beyond the limit, as the newest share. */
+/* Releases the share, and then holds the amount, even beyond the limit. */
 void limit_hold(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
-/* Calls limit_hold() and returns true if limit_admits() does. */
+/* Like limit_hold(), but returns false instead if limit_admits() does. */
 bool limit_take(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
 /* Changes the amount of a share that is held, but not its age. */
@@ -77,13 +80,13 @@ void limit_adjust(struct limit_share *, uint64_t amount);
 void limit_release(struct limit_share *);
 bool limit_is_held(const struct limit_share *);
 
-/* Queues a share for limit_next(). */
+/* Releases the share, and then queues it for limit_next(). */
 void limit_wait(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
 /*
- * Makes the next waiting share that fits a held one, and returns its arg.
- * Otherwise it returns NULL, and sets the condition if any still waits.  If
- * fits() is not NULL, it decides in place of limit_allows().
+ * Admits the next waiting share that has room, and returns its arg.  If none
+ * has room, it returns NULL and sets the condition.  If fits() is not NULL, it
+ * decides in place of limit_allows().
  */
 void *limit_next(struct limit *, bool (*fits)(const void *arg));
 /* Returns the arg of the next waiting share, or of the first for NULL. */
@@ -91,8 +94,9 @@ void *limit_waiting(const struct limit *, const struct limit_share *);
 
 /*
  * Returns the arg of the share that the caller must evict, or NULL if all are
- * pinned.  That is the oldest of the largest member of the largest owner.  One
- * that has at most a sixteenth of what is in use does not count as the largest.
+ * pinned.  It chooses the oldest share of the largest member of the largest
+ * owner, or the oldest of all if no owner has more than a sixteenth of the use.
+ * The eviction counts as a refusal.
  */
 void *limit_victim(struct limit *);
 /* Returns the arg of the share that has been held longest, or NULL. */

@@ -18,6 +18,7 @@ struct loop_report loop_report_take(struct ev *);
 /* Adds the use of a limit to a report.  The name is copied. */
 void loop_report_limit(struct loop_report *, const char *name, uint64_t used,
     uint64_t max, uint64_t exceeded);
+/* Does the same for a shared limit. */
 void loop_report_shared(struct loop_report *, const struct limit *);
 
 /*

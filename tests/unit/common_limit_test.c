@@ -88,6 +88,20 @@ START_TEST(members_pass_their_largest_but_leave_room_for_other_owners)
 }
 END_TEST
 
+START_TEST(members_of_different_owners_are_counted_apart)
+{
+	struct limit *l = begin(LIMIT_upstream_spellings, 4);
+
+	limit_hold(l, &shares[0], "web", "-db", 1);
+	limit_hold(l, &shares[1], "web-", "db", 2);
+	limit_hold(l, &shares[2], "", "web-db", 4);
+	ck_assert_uint_eq(limit_used_by(l, "web", "-db"), 1);
+	ck_assert_uint_eq(limit_used_by(l, "web-", "db"), 2);
+	ck_assert_uint_eq(limit_used_by(l, "", "web-db"), 4);
+	end(l);
+}
+END_TEST
+
 START_TEST(some_limits_apply_to_each_owner_alone)
 {
 	struct limit *l = begin(LIMIT_proxy_retries, 8);
@@ -222,6 +236,7 @@ END_TEST
 UNIT_MAIN("common_limit",
     a_refusal_names_the_largest_owner_and_the_key,
     members_pass_their_largest_but_leave_room_for_other_owners,
+    members_of_different_owners_are_counted_apart,
     some_limits_apply_to_each_owner_alone,
     a_small_owner_passes_those_that_wait,
     the_largest_member_of_the_largest_owner_is_evicted,
