@@ -174,7 +174,7 @@ cmd_downgrade(struct ctl *c, int argc, char **argv)
 		{ "cancel", OPT_FLAG, &cancel, NULL,
 		  "Turn the newer features on again after -apply.", NULL },
 		{ "to", OPT_STR, &to, "<version>",
-		  "The older version: 0.4 or 0.5.", NULL },
+		  "The older version: 0.4, 0.5 or 0.6.", NULL },
 		{ 0 }
 	};
 	int			 rc;
