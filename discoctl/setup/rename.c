@@ -240,10 +240,10 @@ cmd_cluster_rename(struct ctl *c, int argc, char **argv)
 	ok = local_agent_open(&r.agent, c, run_dir, "renaming the node") &&
 	    member_set_name(&r.agent, r.name, &q) &&
 	    rename_node(&r, path, &q, &n);
-	if (ok && strcmp(r.old.name, n.name) != 0)
-		printf("%s is now named %s.\n", r.old.name, n.name);
+	if (ok && strcmp(str_or(r.old.name, ""), r.name) != 0)
+		printf("%s is now named %s.\n", r.old.name, r.name);
 	else if (ok)
-		printf("This node is already named %s.\n", n.name);
+		printf("This node is already named %s.\n", r.name);
 	member_clear_node(&r.old);
 	free(r.accessor);
 	return member_finish(&r.agent, &q, &n, ok);
