@@ -22,6 +22,8 @@
 #define TICKET_HASH_TEXT	65		/* in hex, with its NUL */
 /* It identifies a node's token, also in earlier versions, and cannot change. */
 #define TICKET_TOKEN_TEXT	"Agent token for %s, issued for a ticket"
+/* The description of a new datacenter's token for replication begins so. */
+#define TICKET_REPLICATION_TEXT	"Replication token for "
 
 struct ticket {
 	struct strs	 servers;	/* "10.0.0.1:8300" */

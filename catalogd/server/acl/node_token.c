@@ -12,7 +12,7 @@
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
 
-#define REPLICATION	"Replication token for %s, issued for a ticket"
+#define REPLICATION	TICKET_REPLICATION_TEXT "%s, issued for a ticket"
 #define AUTHOR		"the leader, because the node has enrolled again"
 
 struct revocation {

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
+#include "common/pki/ticket.h"
 #include "common/types/errors.h"
 
 static const char denied[] = ERR_PERMISSION_DENIED;
@@ -328,6 +329,7 @@ tables_changed(void *srv)
 	return store_acl_changed(((struct server *)srv)->store);
 }
 
+/* A token for replication is the last resort, so that root can delete it. */
 static bool
 is_admin(const struct acl_token *t, void *arg)
 {
@@ -339,7 +341,8 @@ is_admin(const struct acl_token *t, void *arg)
 		    strcmp(str_or(t->policies.item[i].id, ""),
 		    ACL_POLICY_MANAGEMENT) == 0)
 			*secret = t->secret;
-	return *secret == NULL;
+	return *secret != t->secret || strncmp(str_or(t->description, ""),
+	    TICKET_REPLICATION_TEXT, strlen(TICKET_REPLICATION_TEXT)) == 0;
 }
 
 static const char *
