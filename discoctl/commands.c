@@ -261,8 +261,8 @@ const struct command commands[] = {
 	  "connections of a network namespace to a transparent sidecar. It "
 	  "replaces its earlier rules, and changes nothing if it fails. Run it "
 	  "as root, and never in the host's own namespace.",
-	  "discoctl connect redirect-traffic -netns=/run/netns/web "
-	  "-proxy-uid=101 -proxy-id=web-sidecar-proxy\n",
+	  "discoctl connect redirect-traffic -netns=/ns "
+	  "-proxy-uid=101 -proxy-id=proxy\n",
 	  cmd_connect_redirect },
 	{ "connect sidecar", TASK_MESH, 0,
 	  "-c FILE [options]",
