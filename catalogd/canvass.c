@@ -28,7 +28,7 @@
 
 #define CALL_MS		2000
 #define POLL_MS		250
-#define EXAMINE_MS	1000	/* This is the pause after a log was fetched. */
+#define EXAMINE_MS	1000	/* the pause after a log was fetched */
 
 #define CONSUL_STATS(F, T)						\
 	F(T, UINT, , index, "LastIndex", 0, NULL)			\
@@ -40,9 +40,9 @@ struct contact {
 	struct canvass		*canvass;
 	struct takeover_peer	 last;
 	struct takeover_peer	 next;	/* The current poll fills this in. */
-	char			*member;	/* Gossip lists this name. */
-	bool			 disco;		/* It has that tag. */
-	uint64_t		 generation;	/* The poll began in this one. */
+	char			*member;	/* its gossip name, or NULL */
+	bool			 disco;		/* It has the tag "disco". */
+	uint64_t		 generation;	/* as of the poll's start */
 	struct ev_timer		*timer;
 	struct route_call	*call;
 };
@@ -52,7 +52,7 @@ struct canvass {
 	struct contact		*contacts[TAKEOVER_PEERS_MAX];
 	size_t			 n;
 	char			 own_address[ADDR_TEXT_MAX];
-	uint64_t		 generation;	/* It counts changes of votes. */
+	uint64_t		 generation;	/* counts changes of votes */
 	bool			 examine;
 };
 
@@ -257,7 +257,7 @@ on_configuration(enum call_status status, const char *error,
 	ask_identity(c);
 }
 
-/* Only a host that has had this server's whole log may see the token. */
+/* Only a server in this log's configuration is trusted with the token. */
 static void
 ask_configuration(struct contact *c)
 {

@@ -19,7 +19,7 @@ struct canvass_env {
 	const struct consul_tail *tail;
 	/* Returns the token with which to read Consul's configuration. */
 	const char		*(*token)(void *arg);
-	/* Is called whenever a poll has ended. */
+	/* This is called whenever a poll has ended. */
 	void			 (*polled)(void *arg);
 	void			*arg;
 };
@@ -27,14 +27,14 @@ struct canvass_env {
 struct canvass *canvass_new(const struct canvass_env *);
 void canvass_free(struct canvass *);
 
-/* Adds or drops the address of a LAN member.  Gossip is used for no more. */
+/* Adds or drops the address of a LAN member. This is the only use of gossip. */
 void canvass_member(struct canvass *, const struct member *);
 /* Call this when the standby's own vote has arrived or changed. */
 void canvass_vote_changed(struct canvass *);
 /* Sets whether the polls also fetch the logs of Consul's servers. */
 void canvass_set_examine(struct canvass *, bool);
 
-/* Copies the responses, and returns their number.  Their strings are lent. */
+/* Copies the responses, and returns their number. The strings are borrowed. */
 size_t canvass_list(const struct canvass *,
     struct takeover_peer peers[TAKEOVER_PEERS_MAX]);
 

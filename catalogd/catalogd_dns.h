@@ -1,29 +1,28 @@
-/*
- * The dnsd processes: their links, and what they may know.
- */
+/* The links to the dnsd processes, and the data that they may receive. */
 #ifndef CATALOGD_CATALOGD_DNS_H
 #define CATALOGD_CATALOGD_DNS_H
 
 #include "catalogd/context.h"
 
 struct dns_workers {
-	struct ipc	*link[DNS_WORKERS_MAX];	/* NULL: that one is down */
-	unsigned	 n;		/* no later one has ever been up */
-	uint8_t		 unanswered[DNS_WORKERS_MAX];	/* by the recursors */
-	uint64_t	 evictions;	/* of views, by all workers */
-	uint64_t	 own_gen;	/* service_gen of the last own names */
+	struct ipc	*link[DNS_WORKERS_MAX];	/* NULL if a worker is down */
+	unsigned	 n;		/* the number of slots ever used */
+	/* These count consecutive queries that no recursor answered. */
+	uint8_t		 unanswered[DNS_WORKERS_MAX];
+	uint64_t	 evictions;	/* views evicted by all workers */
+	uint64_t	 own_gen;	/* service_gen when names were sent */
 	uint64_t	 own_due_ms;
-	const struct acl *acl;		/* of DNS, held; NULL: not known yet */
+	const struct acl *acl;		/* the DNS token's; NULL if unknown */
 	/* The body of the last DNS_RULES; empty until a server has confirmed. */
 	struct wbuf	 rules;
 };
 
 /* Sends the permissions of DNS to a dnsd, if they are known. */
 void catalogd_send_dns_rules(struct catalogd *, struct ipc *);
-/* May DNS tell that there is such a name? */
+/* Returns true if the DNS token may read the name. */
 bool catalogd_dns_may(const struct catalogd *, enum view_kind,
     const char *name);
-/* Returns how many forwarded queries in a row the worst dnsd saw unanswered. */
+/* Returns the highest count of unanswered forwarded queries of any dnsd. */
 uint8_t catalogd_unanswered(const struct catalogd *);
 
 void catalogd_send_names(struct catalogd *, struct ipc *);

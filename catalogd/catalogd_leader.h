@@ -12,24 +12,24 @@ struct leader_poll {
 	/* The error is NULL if a server has responded. */
 	void			(*done)(struct catalogd *, bool known,
 				    const char *error);
-	struct route_call	*call;		/* NULL: none is open */
+	struct route_call	*call;		/* NULL if no call is pending */
 };
 /* Asks the server with that name, or any server if it is NULL. */
 void leader_poll(struct leader_poll *, char *server);
 
 void leader_start(struct catalogd *);
 void leader_stop(struct catalogd *);
-/* Something says that there may be none, or one again: looks soon. */
+/* Schedules a poll soon, because the leader may have been lost or elected. */
 void leader_doubt(struct catalogd *);
-/* None is known for longer than an election takes. */
+/* Returns true if there has been no leader for longer than an election. */
 bool leader_is_away(const struct catalogd *);
 /* Does a client know no leader because no server responded to its last call? */
 bool leader_call_failed(const struct catalogd *);
-/* Says so to each dnsd. */
+/* Tells each dnsd whether degraded mode is on. */
 void leader_tell_dns(struct catalogd *);
-/* Says so, in Consul's section. */
+/* Adds the statistics of degraded mode to the section "consul". */
 void leader_stats(const struct catalogd *, struct strmap *);
-/* Tells what is known without one, if answers follow gossip. */
+/* Fills in the agent's view during degraded mode, if answers follow gossip. */
 void leader_alone(struct agent_alone *, void *catalogd);
 
 #endif

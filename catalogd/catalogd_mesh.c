@@ -19,7 +19,7 @@
 #define ANNOUNCE_MAX_MS	500
 #define RECORD_PAUSE_MS	50
 
-/* announced and recorded count changes. */
+/* announced and recorded are the versions last sent to checkd and to disk. */
 struct catalogd_mesh {
 	struct mesh_ports	 sent;		/* to checkd */
 	uint64_t		 announced, recorded;

@@ -8,21 +8,21 @@
 
 void notes_start(struct catalogd *);
 void notes_stop(struct catalogd *);
-void notes_link(struct catalogd *);		/* gossipd is there again */
+void notes_link(struct catalogd *);
 void notes_heard(struct catalogd *, const struct imsg *);
 /*
- * On a server without a leader: tells DNS, which has only the names that it is
- * told, of those that agents know.
+ * On a server without a leader, sends dnsd the names that agents have gossiped.
+ * dnsd would otherwise treat them as nonexistent.
  */
 void notes_names(struct catalogd *);
-/* A service of this node as a view has it. */
+/* Fills in a view's entry for a service of this node. */
 void notes_instance(const struct catalogd *, const struct local_service *,
     struct view_entry *);
-/* This node's services may be others, or the servers may have heard. */
+/* Call this when this node's services or their sync state may have changed. */
 void notes_changed(struct catalogd *);
-/* Reports when the open call of anti-entropy began, or 0 once it has ended. */
+/* Records when the pending anti-entropy call began, or 0 once it has ended. */
 void notes_sync_began(struct catalogd *, uint64_t at_ms);
-/* Says what is due.  When to call again, UINT64_MAX: after a change. */
+/* Gossips what is due. Returns when to call it again, or UINT64_MAX. */
 uint64_t notes_run(struct catalogd *, uint64_t now);
 
 #endif

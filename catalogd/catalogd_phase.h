@@ -8,11 +8,11 @@
 
 void phases_start(struct catalogd *);
 void phases_stop(struct catalogd *);
-/* Reads what a member says of it. */
+/* Reads the security phase that a member advertises. */
 void phases_look(struct catalogd *, struct peer *, const struct member *);
-/* The members have changed. */
+/* Call this when the members have changed. */
 void phases_review(struct catalogd *);
-/* The log or the files have changed; as env.phase() in struct server_env. */
+/* Call this after a change of the log or the files, as server_env.phase(). */
 void phases_changed(void *catalogd);
 
 #endif

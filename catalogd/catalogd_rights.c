@@ -28,9 +28,9 @@
 
 struct token_review {
 	struct ev_timer	*timer;
-	uint64_t	 due_ms;	/* if the timer is pending */
-	uint64_t	 rest_ms;	/* the earliest time for the next one */
-	uint64_t	 dns_token;	/* a hash of the token of DNS */
+	uint64_t	 due_ms;	/* valid while the timer is pending */
+	uint64_t	 rest_ms;	/* No review starts before this time. */
+	uint64_t	 dns_token;	/* a hash of the DNS token */
 };
 
 static int64_t
@@ -60,7 +60,7 @@ catalogd_judge(const char *secret, const struct acl **acl, const char **why,
 	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, why);
 }
 
-/* Schedules a review for at_ms, a time of ev_now(), or after the rest. */
+/* Schedules a review for at_ms, a time of ev_now(), but not before rest_ms. */
 static void
 review_by(struct catalogd *c, uint64_t at_ms)
 {

@@ -17,14 +17,14 @@ void catalogd_rights_changed(void *);
 /* The same after the server has caught up or replaced its store. */
 void catalogd_store_changed(void *);
 const char *catalogd_replication_token(void *);
-/* What a user of this node may do; "" has the default token.  As rights_find(). */
+/* Like rights_find() for a user of this node. "" means the default token. */
 enum rights_found catalogd_judge(const char *secret, const struct acl **,
     const char **why, void *);
-/* For struct views_ops: what a reader may, on any agent, without a server. */
+/* These implement views_ops. They authorize a reader without any server. */
 void catalogd_learn_rights(const char *token, void *);
 overlay_may_fn catalogd_may_alone;
 views_token_fn catalogd_token_state;
-/* As token() in struct agent_ops. */
+/* This implements token() of struct agent_ops. */
 enum rights_found catalogd_alias_token(const char *secret, const struct acl **,
     void *);
 void catalogd_token_not_found(const char *token, void *);

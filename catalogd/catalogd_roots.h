@@ -8,9 +8,9 @@
 
 void roots_start(struct catalogd *);
 void roots_stop(struct catalogd *);
-/* Reads what a member says of it. */
+/* Reads the CA roots that a member advertises. */
 void roots_look(struct catalogd *, struct peer *, const struct member *);
-/* The members, the files or the CA have changed; as in struct server_env. */
+/* Call this when the members, the certificate files or the CA have changed. */
 void roots_review(void *catalogd);
 
 #endif

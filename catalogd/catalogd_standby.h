@@ -8,7 +8,7 @@
 
 void standby_start(struct catalogd *);
 void standby_stop(struct catalogd *);
-/* The members have changed. */
+/* Call this when the members have changed. */
 void standby_review(struct catalogd *);
 
 #endif

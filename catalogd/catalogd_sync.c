@@ -16,7 +16,7 @@
 
 struct sync_calls {
 	struct route_call	*sync;
-	struct call		*ask;	/* for the coordinate, to gossipd */
+	struct call		*ask;	/* asks gossipd for the coordinate */
 	struct route_call	*coord;
 };
 

@@ -53,7 +53,7 @@ struct catalogd {
 	struct gossip		*gossip;
 	struct coord_send	*coord;
 	struct standby		*standby;	/* NULL: this node is none */
-	struct takeover		*takeover;	/* of a standby with a vote */
+	struct takeover		*takeover;	/* NULL unless it has a vote */
 	struct phases		*phases;		/* NULL until started */
 	struct roots		*roots;		/* NULL until started */
 	struct views		*views;

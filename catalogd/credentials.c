@@ -27,10 +27,10 @@
 
 /* A token that is stored with a registration. */
 struct credential {
-	const char		*secret;	/* empty: the default token */
-	const char		*kind, *id;	/* of the registration */
+	const char		*secret;	/* "" for the default token */
+	const char		*kind, *id;	/* name the registration */
 	const char		*service;	/* empty for a node's check */
-	const char		*owner;		/* a sidecar's destination */
+	const char		*owner;		/* service or its destination */
 	enum agent_source	 source;
 	const char		*file;		/* NULL if it is not known */
 };
@@ -116,7 +116,7 @@ check_stored(struct catalogd *c, const struct credential *t, uint64_t age_ms)
 	if (str_empty(secret))
 		return;
 	found = rights_peek(c->rights, secret, age_ms, &acl, &expires_ns);
-	/* check_own() reports the end of the default token. */
+	/* check_own() reports the expiry of the default token. */
 	if (found == RIGHTS_ASKING ||
 	    (found == RIGHTS_REFUSED && str_empty(t->secret)))
 		return;
@@ -142,7 +142,7 @@ check_services(struct catalogd *c, uint64_t age_ms)
 {
 	struct local_service *s;
 
-	/* The evidence that stays is that of a service, not of its sidecar. */
+	/* In reverse order, a service's evidence replaces its sidecar's. */
 	RB_FOREACH_REVERSE(s, local_services, &c->agent->services)
 		if (!s->deleted && s->refused == 0)
 			check_stored(c, &(struct credential){ s->token,

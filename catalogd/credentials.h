@@ -1,7 +1,7 @@
 /*
- * The conditions of the tokens that this agent stores: its own, and those of its
- * services and checks.  A token is otherwise used only when something changes,
- * so its end would go unnoticed until that change is rejected.
+ * The conditions of the tokens that this agent stores: its own, and those of
+ * its services and checks. A token is otherwise used only when something
+ * changes, so its expiry would go unnoticed until that change is rejected.
  */
 #ifndef CATALOGD_CREDENTIALS_H
 #define CATALOGD_CREDENTIALS_H

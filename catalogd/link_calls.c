@@ -29,21 +29,21 @@ struct link_call {
 	struct ipc		*ipc;
 	struct route_call	*call;
 	struct agent_wait	*wait;
-	/* While the servers are asked what its token may. */
+	/* This is set while the servers resolve the call's token. */
 	struct rights_wait	*judging;
-	struct service_request	*old;		/* without a server the last
-						   answer to it will do */
-	bool			 led;		/* a server with a leader has
-						   given that answer just now */
-	uint64_t		 known;		/* number of the answer that the
-						   caller has */
-	struct ev_timer		*timer;		/* until it gets that answer */
+	/* This is set if a cached response may serve it in an outage. */
+	struct service_request	*old;
+	/* A server with a leader has just sent that response. */
+	bool			 led;
+	/* This is the number of the response that the caller already has. */
+	uint64_t		 known;
+	struct ev_timer		*timer;		/* delays the cached response */
 	const struct method	*method;
 	struct msg_call		 head;
 	uint8_t			*body;
 	size_t			 len;
-	const struct acl	*acl;		/* the caller's, while inside */
-	bool			 inside;	/* agent_api_call() */
+	const struct acl	*acl;		/* valid while inside is set */
+	bool			 inside;	/* It is in agent_api_call(). */
 	bool			 answered;
 };
 
@@ -64,7 +64,7 @@ link_call_cmp(const struct link_call *a, const struct link_call *b)
 	return a->id < b->id ? -1 : a->id > b->id;
 }
 
-/* RB_GENERATE_STATIC needs an __unused that glibc has not. */
+/* RB_GENERATE_STATIC needs __unused, which glibc does not define. */
 RB_GENERATE_INTERNAL(link_call_tree, link_call, entry, link_call_cmp,
     static __attribute__((unused)))
 
@@ -96,7 +96,7 @@ keep_request(struct link_call *c, const struct method *m,
 	c->len = len;
 }
 
-/* Logs an error of the agent half, if it is that the caller lacks a right. */
+/* Logs an error of the agent half if it is a permission denial. */
 static void
 log_refusal(const struct link_call *c, const char *error)
 {
@@ -109,7 +109,7 @@ log_refusal(const struct link_call *c, const char *error)
 
 /* ---- without servers ---- */
 
-/* Remembers a request that the last answer to it would serve, too. */
+/* Saves the request if a cached response could serve it during an outage. */
 static void
 note_old(struct link_call *c, const struct method *m,
     const struct msg_call *head, const uint8_t *body, size_t len)
@@ -125,7 +125,7 @@ note_old(struct link_call *c, const struct method *m,
 		schema_clear(&service_request_schema, &q);
 		return;
 	}
-	/* Root has no token either, and his answers are not everybody's. */
+	/* Root has no token either, but must not share anonymous responses. */
 	if (str_empty(q.token))
 		str_set(&q.token, route_user_token(c->all->env.route,
 		    (head->flags & CALL_ADMIN) != 0));
@@ -134,7 +134,7 @@ note_old(struct link_call *c, const struct method *m,
 	keep_request(c, m, head, body, len);
 }
 
-/* One that is too long is none. */
+/* Builds the cached response. One that is too long counts as missing. */
 static enum health_found
 make_old(struct link_call *c, struct wbuf *w)
 {
@@ -183,8 +183,8 @@ answer_old(void *arg)
 }
 
 /*
- * Ends a call with the last answer.  A blocking query gets it a little later,
- * or it would be repeated at once.
+ * Ends a call with the cached response. A blocking query gets it after a pause,
+ * or the caller would repeat the query at once.
  */
 static void
 give_old(struct link_call *c, enum health_found found, const struct wbuf *w)
@@ -199,7 +199,7 @@ give_old(struct link_call *c, enum health_found found, const struct wbuf *w)
 }
 
 /*
- * Returns true if the call gets the last answer because the servers are silent.
+ * Returns true if the call gets the cached response because no server responds.
  * Until degraded mode begins, a blocking query keeps waiting for a change.
  */
 static bool
@@ -222,7 +222,7 @@ release(struct link_call *c)
 	return found != HEALTH_NONE;
 }
 
-/* Returns true if the call gets the last answer in place of this result. */
+/* Returns true if the call gets the cached response in place of this result. */
 static bool
 take_old(struct link_call *c, enum call_status status, const char *error,
     const uint8_t *body, size_t len)
@@ -235,18 +235,18 @@ take_old(struct link_call *c, enum call_status status, const char *error,
 	c->call = NULL;
 	c->led = status == CALL_OK && !all->frozen;
 	usual = c->led && !views_recovering(all->env.views);
-	/* A server has all of them, until it is without a leader. */
+	/* A server has the data itself, so it caches only in an outage. */
 	if (status == CALL_OK && (all->env.server == NULL || !usual))
 		views_answered(all->env.views, c->old, c->led, body, len);
 	if (err_is_denial(error))
 		views_denied(all->env.views, c->old, error);
 	if (usual || err_is_denial(error))
 		return false;
-	/* What a server has kept is of an earlier time without a leader. */
+	/* A server's cached response dates from an earlier outage. */
 	if (status != CALL_OK && all->env.server != NULL && !all->frozen)
 		return false;
 	found = make_old(c, &w);
-	/* A server that has just accepted the token knows better. */
+	/* A server has just accepted the token, which overrides the denial. */
 	if (found == HEALTH_DENIED && status == CALL_OK)
 		found = HEALTH_NONE;
 	have = c->led ? found == HEALTH_CORRECTED : found != HEALTH_NONE;
@@ -272,7 +272,7 @@ on_link_answer(enum call_status status, const char *error,
 		return;
 	if (c->acl != NULL && status == CALL_DENIED)
 		log_refusal(c, error);
-	/* The one whom it answers from within frees it. */
+	/* During agent_api_call(), start_here() frees the call. */
 	c->answered = true;
 	if (!c->inside)
 		link_call_free(c);
@@ -288,8 +288,8 @@ on_link_answer(enum call_status status, const char *error,
 }
 
 /*
- * The method, if its caller may have it; NULL: err says why not.  What comes
- * from rpcd is the network's, to which a client answers nothing.
+ * Returns the method if the caller may use it, or NULL with the reason in err.
+ * Calls from rpcd come from the network, and a client serves none of them.
  */
 static const struct method *
 admit(const struct link_calls *all, enum proc peer, const char *name,
@@ -302,7 +302,7 @@ admit(const struct link_calls *all, enum proc peer, const char *name,
 	return NULL;
 }
 
-/* The servers have said what the call's token may. */
+/* Resumes the call after its token has been resolved. */
 static void
 on_rights(void *arg)
 {
@@ -373,8 +373,8 @@ deny(struct link_call *c, const struct method *m, const struct acl *acl)
 }
 
 /*
- * Finds out what a caller may do with this node, and holds it.  False: the call
- * has been refused, or waits.
+ * Resolves the caller's token, and takes a reference to its ACL. Returns false
+ * if the call has been refused or must wait.
  */
 static bool
 judge(struct link_call *c, const struct method *m,
@@ -407,7 +407,7 @@ judge(struct link_call *c, const struct method *m,
 	return false;
 }
 
-/* What the agent half answers. */
+/* Starts a call that the agent half serves. */
 static void
 start_here(struct link_call *c, const struct method *m,
     const struct msg_call *head, const uint8_t *body, size_t len)
@@ -465,7 +465,7 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	struct link_calls	*all = c->all;
 	struct wbuf		 w;
 
-	/* What is private and not the store's is the agent's, or nobody's. */
+	/* A private method goes to the agent unless a local store serves it. */
 	if (method_private(m) && (m->by != METHOD_BY_STORE || all->env.server == NULL)) {
 		start_here(c, m, head, body, len);
 		return;
@@ -480,7 +480,7 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 		body = w.p;
 		len = w.len;
 	}
-	/* Others speak for themselves: the network's calls have their token. */
+	/* Only apid's calls get a default token. Others bring their own. */
 	if (c->peer == PROC_APID)
 		c->call = route_send(all->env.route, head,
 		    token_for_servers(all, m, head, body, len), body, len,
@@ -499,7 +499,7 @@ link_calls_frozen(struct link_calls *all, bool frozen)
 	if (all->frozen == frozen)
 		return;
 	all->frozen = frozen;
-	/* Those who wait would go on waiting for a server's news. */
+	/* Restart the blocking queries, or they would keep waiting. */
 	RB_FOREACH_SAFE(c, link_call_tree, &all->tree, next) {
 		if (!frozen || c->old == NULL || c->call == NULL)
 			continue;
@@ -549,7 +549,7 @@ link_calls_start(struct link_calls *all, enum proc peer, struct ipc *ipc,
 	c->id = im->id;
 	c->all = all;
 	c->ipc = ipc;
-	/* It is this process's number, and means nothing to who is asked next. */
+	/* The number is local to this process, so it is not forwarded. */
 	c->known = head.known;
 	head.known = 0;
 	/* Only apid can identify an administrator, by its Unix socket. */
@@ -582,7 +582,7 @@ link_calls_cancel(struct link_calls *all, enum proc peer, uint32_t id)
 	memset(&key, 0, sizeof(key));
 	key.peer = peer;
 	key.id = id;
-	/* Not there: the answer is on its way. */
+	/* If the call is not found, its response has already been sent. */
 	if ((c = RB_FIND(link_call_tree, &all->tree, &key)) != NULL)
 		link_call_cancel(c);
 }

@@ -17,21 +17,21 @@ struct link_calls_env {
 	struct server		*server;	/* NULL on a client */
 	struct rights		*rights;	/* NULL: ACLs are off */
 	struct tokens		*tokens;
-	struct views		*views;		/* has the last responses */
+	struct views		*views;		/* caches the last responses */
 	const char		*node;
 };
 
 struct link_calls *link_calls_new(const struct link_calls_env *);
-/* Cancels all calls without a response.  NULL is fine. */
+/* Cancels all calls without a response. NULL is allowed. */
 void link_calls_free(struct link_calls *);
-/* Sets how old a last response may be. */
+/* Sets the maximum age of a cached response. */
 void link_calls_max_age(struct link_calls *, uint64_t ms);
 /*
  * While the servers have no leader, their responses about a service's health
  * count as last responses too, and no call waits for a change on them.
  */
 void link_calls_frozen(struct link_calls *, bool);
-/* While no server responds, a call that has a last response does not wait. */
+/* While no server responds, a call with a cached response does not wait. */
 void link_calls_silent(struct link_calls *, bool);
 
 /* These handle a CALL, a CANCEL, and the end of the link. */

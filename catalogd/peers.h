@@ -1,6 +1,4 @@
-/*
- * The members of the LAN pool, as far as the agent needs to know them.
- */
+/* The members of the LAN pool, with the details that the agent needs. */
 #ifndef CATALOGD_PEERS_H
 #define CATALOGD_PEERS_H
 
@@ -10,27 +8,26 @@
 
 struct peer {
 	RB_ENTRY(peer)	 entry;
-	RB_ENTRY(peer)	 server_entry;	/* if was_server */
-	LIST_ENTRY(peer) unnamed_entry;	/* if alive and not named */
+	RB_ENTRY(peer)	 server_entry;	/* linked if was_server is set */
+	LIST_ENTRY(peer) unnamed_entry;	/* linked if alive and not named */
 	char		*name;
-	bool		 server;	/* one that can be asked */
-	bool		 consul;	/* and is Consul's */
-	bool		 external_checks; /* it has that tag */
-	bool		 was_server;	/* when it was last alive */
+	bool		 server;	/* It is a server that takes calls. */
+	bool		 consul;	/* That server runs Consul. */
+	bool		 external_checks; /* It advertises external checks. */
+	bool		 was_server;	/* It was a server when last alive. */
 	uint16_t	 gossip_port;
 	enum member_status status;
-	enum list_streams streams;	/* that a server offers */
+	enum list_streams streams;	/* the streams that a server offers */
 	char		*address;
-	uint64_t	 id;		/* hash of its node id: another has
-					   lost what the last one knew */
-	uint64_t	 order;		/* a server's, of common/pki/secure_phase.h */
-	uint16_t	 port;		/* where it answers calls */
-	char		*roots;		/* of its CA: common/pki/secure_phase.h */
-	bool		 seen;		/* in the list that is arriving */
-	bool		 named;		/* to DNS, without a leader */
-	bool		 queued;	/* in unnamed_peers */
-	uint64_t	 lost;		/* since when gossip does not know it;
-					   0: it does */
+	/* This hash of its node ID changes when the node has lost its state. */
+	uint64_t	 id;
+	uint64_t	 order;		/* a server's; see secure_phase.h */
+	uint16_t	 port;		/* its RPC port */
+	char		*roots;		/* its CA roots; see secure_phase.h */
+	bool		 seen;		/* It is in the list now arriving. */
+	bool		 named;		/* DNS got its name during an outage. */
+	bool		 queued;	/* It is in unnamed_peers. */
+	uint64_t	 lost;		/* when gossip forgot it, or 0 */
 };
 RB_HEAD(peers, peer);
 RB_PROTOTYPE(peers, peer, entry, peer_cmp)
@@ -43,7 +40,7 @@ struct peer_table {
 	LIST_HEAD(, peer)	 unnamed_peers;
 	size_t			 npeers, nservers;
 	bool			 servers_changed; /* see known_servers.h */
-	bool			 seen_pool;	/* it has all live members */
+	bool			 seen_pool;	/* No live member is missing. */
 	bool			 listing;	/* gossipd is sending its list */
 };
 

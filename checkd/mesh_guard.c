@@ -12,8 +12,8 @@
 
 struct mesh_guard {
 	struct mesh_ports	  list;
-	struct port_use		 *uses;		/* They borrow from the list. */
-	const struct port_use	**found;	/* This has room for all. */
+	struct port_use		 *uses;	/* These borrow from the list. */
+	const struct port_use	**found;	/* scratch space for all uses */
 	struct listen_table	  table;
 };
 

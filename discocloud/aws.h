@@ -9,12 +9,12 @@
 struct aws {
 	struct search	*s;
 	const char	*region;
-	const char	*form;		/* This requests the first page. */
+	const char	*form;		/* the form for the first page */
 	const char	*id, *secret, *session;
 	const char	*metadata_header;
 	bool		 metadata_opened;
-	const char	*profile;	/* This is the selected one's name. */
-	bool		 profile_used;	/* The keys came from it. */
+	const char	*profile;	/* the name of the selected profile */
+	bool		 profile_used;	/* The keys came from that profile. */
 	/* These are the texts of the two files. */
 	const char	*config, *credentials;
 };

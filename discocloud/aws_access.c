@@ -53,7 +53,7 @@ fetch_credentials(struct aws *a, const struct request *rq, const char *path)
 	return 0;
 }
 
-/* Calls STS.  The session may be NULL, and more is the end of the form. */
+/* Calls STS. The session may be NULL, and `more` is appended to the form. */
 static int
 assume_role(struct aws *a, const char *action, const char *role,
     const char *session, const char *more)
@@ -201,7 +201,7 @@ source_credentials(struct aws *a, const char *name, unsigned depth)
 		return instance_credentials(a);
 	if (strcmp(source, "EcsContainer") == 0)
 		return aws_host_credentials(a);
-	/* With "Environment", any keys there have been preferred already. */
+	/* For "Environment", keys in the environment were already tried. */
 	return skip_profile(a, name);
 }
 

@@ -78,7 +78,7 @@ run(const struct cloud_query *query, unsigned seconds)
 	(void)signal(SIGALRM, on_alarm);
 	(void)alarm(seconds + GRACE_S);
 	rc = search_run(&s, system_open(seconds), query);
-	/* One address is enough to join, and a retry may fail alike. */
+	/* One address is enough to join, and a retry may fail the same way. */
 	if (rc == -1 && s.addrs.n > 0) {
 		warnx(CLOUD_INCOMPLETE "%s", s.error);
 		rc = 0;

@@ -177,7 +177,7 @@ search_endpoint(struct search *s, enum endpoint e)
 		return url;
 	if (endpoints[e].theirs != NULL)
 		url = search_env(s, endpoints[e].theirs);
-	/* Some of these variables have only a host. */
+	/* Some of these variables hold a host without a scheme. */
 	if (url != NULL && usual != NULL && strstr(url, "://") == NULL)
 		url = search_printf(s, "%.*s://%s", (int)strcspn(usual, ":"),
 		    usual, url);

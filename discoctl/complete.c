@@ -30,7 +30,7 @@ struct line {
 	struct ctl	  ctl;		/* It must be the first member. */
 	char		**words;
 	size_t		  nwords;
-	const char	 *start;	/* of the word at the cursor */
+	const char	 *start;	/* the typed part of the current word */
 };
 
 /* Returns the option of a word such as "-name" or "--name=value", or NULL. */

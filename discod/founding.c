@@ -114,7 +114,7 @@ founding_abort(struct parent *p)
 	char	*dir;
 	size_t	 i;
 
-	/* The ticket for a secondary's keys has been used. */
+	/* A secondary keeps its keys, because its ticket is used up. */
 	if (!has_new_keys(p) || standby_has_log(p) || is_secondary(p))
 		return;
 	for (i = 0; i < NELEM(names); i++)

@@ -19,10 +19,10 @@
 #include "discod/listen.h"
 #include "discod/next_start.h"
 
-#define IDLE_MS		60000	/* between two checks without a request */
-#define RETRY_MS	4000	/* between two trials of unchanged files */
+#define IDLE_MS		60000	/* the interval of unrequested checks */
+#define RETRY_MS	4000	/* the interval if no file has changed */
 #define CGROUP_MAX	4096
-#define SECRET_MIN	20	/* characters of a gossip key, token or ticket */
+#define SECRET_MIN	20	/* the shortest gossip key, token or ticket */
 
 struct finding {
 	enum condition_kind	 kind;
@@ -36,11 +36,11 @@ struct findings {
 
 struct next_start {
 	struct findings	 found;
-	char		*options;	/* in the command line that runs */
-	bool		 from_file;	/* SERVICE_OPTIONS_FILE had them */
-	char		*reload_error;	/* of the last reload, or NULL */
-	uint64_t	 reload_stamp;	/* of the files that it has read */
-	uint64_t	 stamp;		/* of the last trial's input, or 0 */
+	char		*options;	/* the options of the running agent */
+	bool		 from_file;	/* SERVICE_OPTIONS_FILE set them. */
+	char		*reload_error;	/* the last reload's error, or NULL */
+	uint64_t	 reload_stamp;	/* the stamp of that reload's files */
+	uint64_t	 stamp;		/* the stamp of the last trial, or 0 */
 	uint64_t	 looked_ms, tried_ms;
 };
 

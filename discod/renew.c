@@ -121,7 +121,7 @@ secure_finish_worker(struct parent *p)
 	schema_clear(&secure_state_schema, &p->servers);
 	if (p->renewing == 0 || worker_ends_soon(p->renewing))
 		return;
-	/* The next start repeats a renewal, but needs the list of servers. */
+	/* A renewal can be repeated, but storing the servers must finish. */
 	if (p->renewing != p->storing)
 		(void)kill(p->renewing, SIGKILL);
 	(void)waitpid(p->renewing, NULL, 0);

@@ -38,7 +38,7 @@ not_in_use(struct parent *p)
 	p->data_fd = fd;	/* none starts meanwhile */
 }
 
-/* Returns the user with which catalogd ran there.  The caller frees it. */
+/* Returns the user that catalogd ran as there. The caller frees it. */
 static char *
 reader_of(const char *dir)
 {

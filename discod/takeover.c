@@ -32,17 +32,17 @@
 #define WRITER_BYTES	65536
 
 struct ballot {
-	struct takeover_state	 state;		/* This vote is on disk. */
-	struct takeover_vote	 next;		/* This one is being written. */
+	struct takeover_state	 state;	/* the state with the vote on disk */
+	struct takeover_vote	 next;	/* the vote that is being written */
 	bool			 writing;
-	struct writer		*writer;	/* It is NULL until needed. */
-	char			*fence;		/* This is the file's path. */
-	int			 consul_lock;	/* It is a descriptor, or -1. */
+	struct writer		*writer;	/* NULL until it is needed */
+	char			*fence;		/* the path of the fence */
+	int			 consul_lock;	/* locks Consul's log, or -1 */
 };
 
 /* ---- at startup ---- */
 
-/* A Consul in another container would not be stopped by the ports in use. */
+/* The ports in use would not stop a Consul server in another container. */
 static int
 lock_consul_log(const char *data_dir)
 {
@@ -78,7 +78,7 @@ needs_no_vote(const struct conf_agent *a, const struct consul_summary *s)
 	    tail_votes_alone(&s->tail, a->node_id);
 }
 
-/* A refusal helps only while other Consul servers can go on. */
+/* Refuses features that disco lacks, but only while Consul can still run. */
 static void
 check_features(struct parent *p, const struct consul_summary *s)
 {
@@ -285,7 +285,7 @@ found_cluster(struct parent *p)
 {
 	bool	replica = p->cfg.agent.read_replica;
 
-	/* The first server must vote, so a read replica does until it restarts. */
+	/* The founder must vote, so a read replica votes until it restarts. */
 	p->cfg.agent.read_replica = false;
 	str_set(&p->cfg.restore, p->cfg.data_dir);
 	standby_promote(p, "taking over with Consul's log");

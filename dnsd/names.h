@@ -43,7 +43,7 @@
 #define NAMES_REUSE_MS 100	/* a query this much later is a second use */
 #define NAMES_NONE_MAX 4096	/* names remembered not to exist */
 #define NAMES_PARKED_MAX 4096	/* queries waiting at once */
-#define NAMES_TURN_MAX 3072	/* of these, waiting for a lookup to start */
+#define NAMES_TURN_MAX 3072	/* parked queries that await a lookup */
 #define NAMES_KEPT_MAX 65536	/* old views, unless names_limit() is more */
 #define NAMES_KEPT_BYTES (64u << 20) /* of their messages, for the disk */
 #define NAMES_STALE_MS 1500	/* without news for this, an old view serves */

@@ -11,7 +11,7 @@
 #include "common/types/lease.h"
 #include "dnsd/refusals.h"
 
-static bool all_denied;	/* by the present rules */
+static bool all_denied;	/* The current rules deny everything. */
 
 /* Returns false for a query that is malformed or is not of the class IN. */
 static bool

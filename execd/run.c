@@ -53,7 +53,7 @@ struct run {
 	TAILQ_ENTRY(run)	 entry;
 	struct runs		*runs;
 	struct limit_share	 slot;
-	struct limit_share	 queued;	/* until it has begun */
+	struct limit_share	 queued;	/* held until it starts */
 	enum run_state		 state;
 	struct strs		 args;
 	const struct strs	*variables;	/* borrowed; may be NULL */

@@ -46,7 +46,7 @@ struct link_call {
 	uint32_t	 id;		/* of catalogd's CALL */
 	char		*method;
 	char		*fixed;		/* the server asked for, or NULL */
-	struct server_id direct;	/* of CALL_ADDRESS; its name is fixed */
+	struct server_id direct;	/* the target of CALL_ADDRESS */
 	char		*dc;		/* another datacenter, or NULL */
 	char		*server;	/* tried now */
 	uint8_t		*body;
@@ -60,7 +60,8 @@ struct link_call {
 	uint64_t	 first_ms;	/* the hold time starts here */
 	uint64_t	 sent_ms;	/* of the last try */
 	struct pool_call *call;		/* NULL: waits for retry */
-	struct ev_timer	*retry;		/* or on_overdue(), in a try */
+	/* During an attempt, this timer runs on_overdue() instead. */
+	struct ev_timer	*retry;
 	struct ev_timer	*deadline;	/* NULL: none */
 	char		*payer;		/* an address, or NULL */
 	struct admission_call admission;

@@ -15,7 +15,7 @@ struct asker {
 	bool	 admin;		/* root on this node, who needs none */
 	char	*user;		/* who writes by the Unix socket, for the
 				   history: "user 1000"; or NULL */
-	char	 address[ASKER_NAME_MAX];	/* its owner in limits */
+	char	 address[ASKER_NAME_MAX];	/* the owner name for limits */
 };
 
 /*

@@ -181,7 +181,7 @@ conn_await_request(struct conn *c)
 
 /* ---- who has too many ---- */
 
-/* Returns the limit of the connection's address. */
+/* Returns the limit that the connections from this address share. */
 static struct limit **
 limit_of(const struct conn *c)
 {

@@ -25,8 +25,8 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
-	struct limit_share	 origin;	/* of all connections */
-	struct limit_share	 share;		/* of those of its address */
+	struct limit_share	 origin;	/* in the server's limit */
+	struct limit_share	 share;		/* in its address's limit */
 	uint64_t		 token_hash;	/* of the owner's token, or 0 */
 	bool			 gone;		/* conn_cut() was called */
 

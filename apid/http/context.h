@@ -59,7 +59,7 @@ struct apid {
 	struct same		*same;		/* rpc/response_cache.h */
 	struct cache		*cache;		/* rpc/agent_cache.h; or NULL */
 	struct monitors		*monitors;	/* v1/agent_monitor.h */
-	struct refused		*refused;	/* v1/refused.h */
+	struct refused		*refused;
 };
 
 #endif

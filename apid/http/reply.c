@@ -139,7 +139,7 @@ reply_empty(struct request *r, unsigned status)
 	reply_done(r, status);
 }
 
-/* Keeps the first text that a write gets, for the list of refused writes. */
+/* Saves the first error message of a write, for the list of refused writes. */
 static void
 keep_error(struct request *r, const void *text, size_t len)
 {

@@ -54,7 +54,7 @@ struct request {
 	struct asker		 asker;
 	struct wbuf		 body;		/* freed after dispatch */
 	bool			 keep_body;	/* ... unless this is set */
-	char			*body_name;	/* what a write's JSON names */
+	char			*body_name;	/* the name in a write's JSON */
 
 	/* Set by the handler. */
 	bool			 explain;	/* a denial has its detail */
@@ -80,8 +80,8 @@ struct request {
 	/* The response, which the functions of reply.h fill in. */
 	bool			 answered;
 	unsigned		 status;
-	char			*error;		/* of a write, with its detail;
-						   empty after a failed call */
+	/* A write's full error; empty after a timeout, loss or overload. */
+	char			*error;
 	const char		*type;		/* Content-Type; not owned */
 	struct wbuf		 answer;	/* the body */
 	struct wbuf		 headers;	/* name NUL value NUL ... */
@@ -99,7 +99,7 @@ struct request {
 	bool			 pending;	/* waiting, not yet suspended */
 	unsigned		 rounds;	/* polls while it was pending */
 	bool			 suspended, held, queued;
-	struct limit_share	 kept;		/* the bytes of the body */
+	struct limit_share	 kept;		/* Charges the body's memory. */
 	bool			 log_later;	/* see client_log_request() */
 	bool			 is_giving;	/* counted as unread */
 	struct limit_share	 unread;

@@ -26,7 +26,7 @@ struct response {
 	struct MHD_Response	*resp;		/* NULL in a source */
 	uint8_t			*text;		/* the body */
 	size_t			 len, cap;
-	struct shared		*holder;	/* of a source's text */
+	struct shared		*holder;	/* owns the text of a source */
 	unsigned		 refs;		/* increment it to share */
 	unsigned		 leaving;	/* of those, for make_room() */
 	LIST_ENTRY(response)	 entry;		/* among the sources */
@@ -59,8 +59,8 @@ void response_report(const struct apid *, struct loop_report *);
 struct response *response_share(struct request *);
 /*
  * Returns a reference to the data from which a streamed response is produced.
- * It is copied unless holder, the buffer that it lies in, is given.  Requests
- * with equal data share it.  It counts as unread, and belongs in the request's
+ * The data is copied, unless holder is a buffer that contains it. Requests with
+ * equal data share it. It counts as unread. Store the result in the request's
  * `source`.
  */
 struct response *response_source(struct apid *, struct shared *holder,

@@ -241,7 +241,7 @@ may_cut(const struct request *r, unsigned long long length)
 	    (text != NULL && strcasecmp(text, "100-continue") == 0);
 }
 
-/* Charges the body so far, and drops other unfinished ones if it must. */
+/* Charges the body so far. Over the limit, it drops other incomplete bodies. */
 static void
 charge_body(struct request *r)
 {

@@ -18,15 +18,15 @@
  */
 #define LONG_BYTES	(4u << 20)
 #define COALESCED_BYTES	(32u << 20)
-#define SCAN_BYTES	(512u << 10)	/* of a result, in one turn */
+#define SCAN_BYTES	(512u << 10)	/* bytes scanned per loop iteration */
 #define NEXT_TURN_MS	1		/* lets I/O run first */
 #define PIECE_BYTES	65536		/* of JSON, plus the rest of a row */
 #define GZIP_BYTES	(256u << 10)	/* of zlib's state */
 
-/* The search for the fields that follow the list, which the headers need. */
+/* A scan that skips the rows to reach the fields that the headers need. */
 struct scan {
 	struct rbuf	 rb;
-	size_t		 rows;		/* that are still to be skipped */
+	size_t		 rows;		/* the number of rows left to skip */
 	struct wbuf	 fields;	/* the result without its rows */
 	enum list_headers headers;
 	struct ev_timer	*timer;

@@ -18,8 +18,8 @@
 /* The headers that reply_long_list() takes from the result. */
 enum list_headers {
 	LIST_HEADERS_NONE,
-	LIST_HEADERS_META,	/* those of meta_headers() */
-	LIST_HEADERS_EFFECTIVE	/* the same with the consistency mode */
+	LIST_HEADERS_META,	/* the headers of meta_headers() */
+	LIST_HEADERS_EFFECTIVE	/* also the consistency mode */
 };
 
 /* Returns true if a result of len bytes needs reply_long_list(). */

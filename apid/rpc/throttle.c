@@ -39,7 +39,7 @@ struct throttle {
 	struct { uint32_t tag; bool large; } size[SIZES];
 };
 
-/* If all places are taken, there is one more for a caller that has none. */
+/* A caller with no call in flight may exceed the limit by one call. */
 static bool
 may_send(const void *arg)
 {
@@ -124,7 +124,7 @@ enter(struct throttle *t, struct throttle_slot *s, struct limit *l,
 	}
 	s->throttle = t;
 	s->turn.arg = s->waiting.arg = s;
-	/* PATIENCE_MS may have passed.  Then only the new call can fit. */
+	/* Admit waiting calls first, so that only the new one can fit below. */
 	throttle_resume(t);
 	limit_wait(l, &s->turn, owner, s->member, amount);
 	if (admit_next(t, l) != NULL)
@@ -186,7 +186,7 @@ throttle_enter(struct throttle *t, struct throttle_slot *s)
 {
 	size_t cost = CALL_COST + s->msg->body.len;
 
-	/* No write fills the window alone, so smaller owners find room. */
+	/* A write counts as at most half the window, so others still fit. */
 	if (t->apid->http.acl && is_write(s->msg))
 		return enter(t, s, t->writes,
 		    cost < WINDOW / 2 ? cost : WINDOW / 2);

@@ -28,7 +28,7 @@ struct throttle_slot {
 	void			(*refuse)(void *arg);
 	void			*arg;
 	struct throttle		*throttle;
-	struct limit_share	 turn;		/* in the reads or the writes */
+	struct limit_share	 turn;		/* counts in reads or writes */
 	struct limit_share	 waiting;	/* bytes of a queued write */
 	uint64_t		 queued_ms;
 	char			 member[ASKER_NAME_MAX];

@@ -309,7 +309,7 @@ ep_agent_metrics(struct request *r)
 /* ---- /v1/agent/metrics/stream ---- */
 
 struct metrics_stream {
-	struct endless		 body;		/* first: see endless.h */
+	struct endless		 body;		/* must be the first member */
 	struct ev_timer		*timer;
 	struct gauge_poll	*poll;		/* in progress, or NULL */
 };

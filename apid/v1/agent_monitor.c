@@ -29,7 +29,7 @@
 #define HEAD_LEN 33		/* "2026-11-22T10:20:19.758Z [INFO]  " */
 
 struct monitor {
-	struct endless		 body;		/* first: see endless.h */
+	struct endless		 body;		/* must be the first member */
 	LIST_ENTRY(monitor)	 entry;
 	enum log_level		 level;
 	bool			 json;

@@ -15,7 +15,7 @@
 #include "common/response/summary.h"
 #include "common/response/summary_page.h"
 
-/* Reads ?limit and the parameters that go with it.  False: it has replied. */
+/* Reads ?limit and related parameters. Returns false after an error reply. */
 static bool
 read_page(struct request *r, struct summary_page *page)
 {

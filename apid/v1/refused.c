@@ -24,11 +24,11 @@
 
 /* What a caller must be allowed to read in order to see an entry. */
 enum object {
-	OBJECT_SERVICE,		/* That service. */
-	OBJECT_KEY,		/* That key. */
-	OBJECT_CATALOG,		/* All nodes and services. */
-	OBJECT_OTHER,		/* Everything, which acl:write implies. */
-	OBJECT_NONE		/* The request is no write. */
+	OBJECT_SERVICE,		/* the named service */
+	OBJECT_KEY,		/* the named key */
+	OBJECT_CATALOG,		/* all nodes and services */
+	OBJECT_OTHER,		/* everything, as with acl:write */
+	OBJECT_NONE		/* The request is not a write. */
 };
 
 /*
@@ -102,7 +102,7 @@ expire(struct refused *all, uint64_t now_ms)
 		drop(all, 0);
 }
 
-/* Drops the oldest entry of the sender that has the most. */
+/* Drops the oldest entry of the sender that has the most entries. */
 static void
 evict(struct refused *all)
 {
@@ -156,7 +156,7 @@ digest_token(const struct request *r, uint8_t digest[DIGEST_SHA256_LEN])
 		digest_sha256(r->asker.token, strlen(r->asker.token), digest);
 }
 
-/* An outage is no refusal, and has conditions of its own. */
+/* An error from an outage is not a refusal. Other conditions report those. */
 static bool
 is_refusal(const char *error)
 {
@@ -177,7 +177,7 @@ is_routine(const struct request *r)
 	    err_is_not_registered(r->error);
 }
 
-/* Anybody can make up a token, so only one that was resolved is a sender. */
+/* Anyone can invent a token, so only a resolved one identifies the sender. */
 static void
 describe(struct entry *e, const struct request *r)
 {
@@ -246,7 +246,7 @@ refused_note(const struct request *r)
 
 /* ---- showing ---- */
 
-/* The decisions about the entries follow these. */
+/* Indexes of the ACL decisions. Those for the entries begin at MAY_ENTRIES. */
 enum { MAY_NODES, MAY_SERVICES, MAY_EVERYTHING, MAY_ENTRIES };
 
 static bool
@@ -319,7 +319,7 @@ add_question(struct acl_authorize *q, const char *resource, const char *access,
 	};
 }
 
-/* The list can change while catalogd decides, so the response is of a copy. */
+/* The list can change during authorization, so the response uses a copy. */
 void
 ep_disco_refused(struct request *r)
 {

@@ -1,9 +1,8 @@
 /*
- * The writes that this agent has refused lately.  Many programs ignore an error,
- * and the list is then the only trace of it.
- *
- * An entry stands for one route and one name.  It ends when such a write
- * succeeds, after an hour, or when the list is full and its sender has the most.
+ * The writes that this agent has refused recently. Many programs ignore an
+ * error, and the list is then its only trace. There is one entry for each route
+ * and name. It is removed when such a write succeeds, after an hour, or when
+ * the list is full and its sender has the most entries.
  */
 #ifndef APID_V1_REFUSED_H
 #define APID_V1_REFUSED_H
@@ -12,7 +11,7 @@
 
 /* Returns the state for apid->refused. */
 struct refused *refused_new(void);
-/* Takes every request that has its final status. */
+/* Updates the list. Call it for every request once its status is final. */
 void refused_note(const struct request *);
 
 #endif

@@ -20,7 +20,7 @@
 #include "common/privsep/log_budget.h"
 #include "common/types/errors.h"
 
-#define PEEK_ASKS_MAX	32	/* under way, for rights_peek() */
+#define PEEK_ASKS_MAX	32	/* pending lookups for rights_peek() */
 #define UNKNOWN_MAX	4096
 #define VALID_MIN	4096	/* tokens that are kept whatever their size or age */
 #define MEMORY_MAX	(256u << 20)
@@ -31,7 +31,7 @@
 #define FOLLOW_RETRY_MS	5000	/* the same for a refresh in the background */
 #define FOLLOW_MIN_MS	500	/* between two refreshes, however short the TTL */
 #define LASTS_MIN_MS	50	/* whoever waited has to find it */
-#define MISSING_MIN_MS	100	/* the shortest time for "not found" */
+#define MISSING_MIN_MS	100	/* minimum time to cache "not found" */
 #define LINES_MAX	5	/* about one accessor's refusals in a minute */
 
 static const char not_found[] = ERR_ACL_NOT_FOUND;

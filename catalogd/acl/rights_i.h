@@ -38,7 +38,7 @@ struct found {
 	uint64_t		 fresh_ms;	/* acl or why is current until */
 	uint64_t		 refresh_ms;	/* rights_follow() asks then */
 	uint64_t		 used_ms;
-	uint64_t		 missing_ms;	/* since when it is not found */
+	uint64_t		 missing_ms;	/* first time of "not found" */
 	bool			 notifying;	/* its waiters are being called */
 	bool			 down;		/* the down policy overrides acl */
 	bool			 background;	/* no caller waits for the ask */

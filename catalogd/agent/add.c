@@ -38,8 +38,8 @@ check_unchanged(const struct local_check *c, const struct new_check *n)
 }
 
 /*
- * Which state a check begins with: the one it has.  Registered again, it is not
- * to go out of rotation until its next run.
+ * Sets a check's initial state. A check that is registered again keeps its
+ * state, so that its service stays available until the next run.
  */
 static void
 check_initial(struct agent *a, struct local_check *old, struct new_check *n)
@@ -78,7 +78,7 @@ check_begin(struct agent *a, struct local_check *c, uint64_t left_ms,
 		agent_wake_by(a, a->reap_at);
 	}
 	if (c->kind == CHECK_TTL) {
-		/* What was promised before a restart is not more by it. */
+		/* A restart must not extend the time that the TTL had left. */
 		c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
 		if (left_ms > 0 && now + left_ms < c->ttl_at)
 			c->ttl_at = now + left_ms;
@@ -124,10 +124,10 @@ agent_check_add(struct agent *a, struct new_check *n, uint64_t now)
 		c->inherited = n->inherited;
 		c->seen = true;
 		admission_check(a, c);
-		/* Its source or its registrar decides what it may reach. */
+		/* Its source or registrar decides which ports it may reach. */
 		if (a->ports != NULL)
 			agent_probe_send(a, c, true);
-		/* Who registers it again has another go at it. */
+		/* A new registration restarts its time as critical. */
 		if (n->source == AGENT_REMOTE)
 			c->critical_ms = now;
 		if (c->kind == CHECK_TTL && n->source == AGENT_REMOTE)

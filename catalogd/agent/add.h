@@ -7,23 +7,23 @@
 
 #include "catalogd/agent/agent.h"
 
-/* One check to be added: chk and def are taken. */
+/* A check to be added. Adding it takes ownership of chk and def. */
 struct new_check {
 	struct health_check	 chk;
 	struct check_def	 def;
 	const char		*token;
 	enum agent_source	 source;
-	bool			 found;		/* that state is a run's */
+	bool			 found;		/* A run produced its state. */
 	bool			 inherited;	/* see admission.h */
-	uint64_t		 left_ms;	/* of a TTL that goes on; 0 */
+	uint64_t		 left_ms;	/* rest of a saved TTL, or 0 */
 };
 
 void new_check_clear(struct new_check *);
 
-/* Takes svc.  See exposed.h for the last argument. */
+/* Takes ownership of svc. See exposed.h for the last argument. */
 struct local_service *agent_service_add(struct agent *, struct node_service *svc,
     const char *token, enum agent_source, bool exposes_nothing);
-/* Takes what n holds. */
+/* Takes ownership of the contents of n. */
 struct local_check *agent_check_add(struct agent *, struct new_check *n, uint64_t now);
 /* Clears n.  svc is the service that the check will belong to, or NULL. */
 void agent_stage_check(struct agent *, struct new_check *n, const struct node_service *svc,

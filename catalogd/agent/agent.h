@@ -97,7 +97,7 @@ struct local_service {
 	struct local_defaults	*defaults;	/* NULL: none are merged */
 	/* The sidecar_service of its file, if no port was free for that. */
 	struct node_service	*portless;
-	/* See exposed.h for these two.  The paths are a msgpack list. */
+	/* See exposed.h for these two. check_paths is a msgpack list. */
 	struct bytes		 check_paths;
 	bool			 exposes_nothing;
 	bool			 defaults_wanted;	/* it has a query */
@@ -143,9 +143,9 @@ struct local_check {
 	bool			 is_live;	/* it is in `live_checks` */
 	bool			 scheduled;	/* it is in `deadlines` */
 	bool			 alias_indexed;	/* see alias_index.h */
-	bool			 alias_stale;	/* it must be evaluated */
+	bool			 alias_stale;	/* It needs re-evaluation. */
 	int			 alias_visits;	/* see alias_to_visit() */
-	struct fair_item	 alias_turn;	/* while it is deferred */
+	struct fair_item	 alias_turn;	/* linked while deferred */
 	enum rights_found	 alias_token;	/* as last resolved */
 	const struct acl	*alias_acl;	/* held; NULL: no restriction */
 	struct own_alias	*evaluation;	/* only during an update */
@@ -154,9 +154,9 @@ struct local_check {
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
 	bool			 inherited;	/* see admission.h */
-	char			*exposed_at;	/* See expose_checks.h. */
-	uint16_t		 exposed_port;	/* This is its port, or 0. */
-	bool			 exposed_seen;	/* It has a proxy already. */
+	char			*exposed_at;	/* a proxy's address, or NULL */
+	uint16_t		 exposed_port;	/* that address's port, or 0 */
+	bool			 exposed_seen;	/* The review found a proxy. */
 	struct check_past	*past;		/* the last changes; or NULL */
 	struct admission	 admission;
 };

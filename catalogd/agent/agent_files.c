@@ -35,7 +35,7 @@
 #define ADMITTED_FILE	"admitted"
 #define ADMITTED_MAX	(64u << 20)
 #define CLAIMS_FILE	"sidecar-claims"
-/* These follow the time in "alive", from versions 0.7.0 and 0.6.0 on. */
+/* Marks after the time in "alive". Version 0.7.0 added the first of them. */
 #define KEEPS_PORTS	" ports"
 #define KEEPS_CLAIMS	" claims\n"
 #define SHA256_DIGITS	64

@@ -31,9 +31,9 @@ struct local_check *agent_add_container_check(struct agent *,
     struct health_check *chk, uint64_t now);
 
 /*
- * The API.  0, or -1 with err set.  acl: what the caller may do.
- * While `staging` is set, these change nothing.  They validate the request and
- * report its files to the stage_* callbacks.
+ * These serve the API, and acl has the caller's permissions. They return 0, or
+ * -1 with err set. While `staging` is set, they change nothing, but validate
+ * the request and report its files to the stage_* callbacks.
  */
 int agent_register_service(struct agent *, const struct agent_register *,
     const struct acl *acl, uint64_t now, struct agent_error *err);

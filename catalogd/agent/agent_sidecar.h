@@ -1,6 +1,4 @@
-/*
- * The second service that a definition's sidecar_service stands for.
- */
+/* The sidecar service that a definition's sidecar_service expands to. */
 #ifndef CATALOGD_AGENT_AGENT_SIDECAR_H
 #define CATALOGD_AGENT_AGENT_SIDECAR_H
 

@@ -13,14 +13,14 @@ struct alias_index {
 	TAILQ_HEAD(, local_check) stale;	/* to be evaluated */
 	bool			 all_stale;
 	struct limit		*work;
-	struct fair_queue	*deferred;	/* wait for that limit */
+	struct fair_queue	*deferred;	/* aliases over that limit */
 	uint64_t		 resume_at;
-	/* IDs of remote aliases that were added or removed: aliases_run(). */
+	/* The IDs of added or removed remote aliases, for aliases_run(). */
 	struct strs		 remote_changes;
 };
 RB_PROTOTYPE(alias_targets, local_check, by_target, target_cmp)
 
-/* Is it another node's checks that this one shows? */
+/* Returns true if the check is an alias of another node's checks. */
 bool alias_is_remote(const struct agent *, const struct local_check *);
 /* These do nothing unless the check is an alias. */
 void alias_start(struct agent *, struct local_check *);

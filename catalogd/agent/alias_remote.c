@@ -45,7 +45,7 @@ struct watch {
 	struct aliases		*as;
 	char			*node, *token;
 	RB_HEAD(targets, target) targets;
-	void			*call;		/* NULL: in `idle` */
+	void			*call;		/* NULL while it is in `idle` */
 	uint64_t		 at;		/* the earliest next round */
 	struct query_loop	 loop;
 	/* The response of the current round, with only the checks that count. */

@@ -64,9 +64,9 @@ defer_ms(struct agent *a)
 }
 
 /*
- * Status at once, output alone with delay: it changes with every probe of
- * some checks and nobody waits for it.  The first one is waited for: it is why
- * a check that began as critical is so.
+ * A new status is synced at once. A change of only the output is delayed,
+ * because some checks have new output in every run. The first result is not
+ * delayed, because it explains why a check that began as critical still is.
  */
 static bool
 set_state(struct agent *a, struct local_check *c, const char *status,
@@ -84,7 +84,7 @@ set_state(struct agent *a, struct local_check *c, const char *status,
 	str_set(&c->chk.output, output);
 	alias_check_changed(a, c);
 	if (same && !first && a->cat.check_update_interval > 0) {
-		/* One that is on its way has the old output: send again. */
+		/* A sync in flight has the old output, so repeat it. */
 		if (!c->in_sync)
 			c->gen = ++a->gen;
 		else if (c->defer_at == AGENT_NEVER) {
@@ -103,7 +103,7 @@ set_state(struct agent *a, struct local_check *c, const char *status,
 	return !same;
 }
 
-/* What checkd found is in its own log. */
+/* checkd logs the results of its own checks, so only the others are logged. */
 void
 agent_set_state(struct agent *a, struct local_check *c, const char *status,
     const char *output, uint64_t now)
@@ -122,7 +122,7 @@ agent_ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
 	c->ttl_at = AGENT_NEVER;
 	agent_log(a, c->owner, true, "check %s: critical: TTL expired",
 	    c->chk.check_id);
-	/* One that was registered again may say so already. */
+	/* A check that was registered again may already have this output. */
 	if (strncmp(str_or(c->chk.output, ""), EXPIRED, strlen(EXPIRED)) == 0)
 		text = xstrdup(c->chk.output);
 	else if (str_empty(c->chk.output))
@@ -140,7 +140,7 @@ agent_ttl_start(struct agent *a, struct local_check *c, bool update, uint64_t no
 {
 	c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
 	agent_check_schedule(a, c);
-	/* Without a state on disk it is critical after a restart anyway. */
+	/* A check without a saved state restarts as critical anyway. */
 	if (!update && strcmp(c->chk.status, HEALTH_CRITICAL) == 0)
 		return;
 	a->ops.save_state(c->chk.check_id, c->chk.status,

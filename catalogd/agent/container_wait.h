@@ -9,8 +9,8 @@
 #include "common/types/container.h"
 
 struct agent_containers {
-	struct container_list	 list;		/* the last one */
-	struct strs		 refusals;	/* logged for that list */
+	struct container_list	 list;		/* the last list from dockd */
+	struct strs		 refusals;	/* errors logged for it */
 	bool			 waiting;
 };
 
@@ -20,7 +20,7 @@ struct agent_containers {
  * keeps the states and the stored checks that belong to them.
  */
 void agent_containers_expect(struct agent *);
-/* Ends that wait, except for the stored checks.  False: it had ended. */
+/* Ends that wait, except for stored checks. Returns false if already ended. */
 bool agent_containers_end_wait(struct agent *);
 /* Can a service or check with this ID belong to the awaited first list? */
 bool agent_containers_awaits(const struct agent *, const char *id);

@@ -22,13 +22,13 @@
 #define CHECK_PATH_MAX		256
 #define CALLERS_MAX		32
 
-/* The work on one proxy. */
+/* The state of reviewing one proxy's exposed checks. */
 struct review {
 	struct agent		*agent;
 	struct local_service	*proxy;
-	struct sidecar		 settings;	/* They have no checks. */
-	bool			*taken;		/* Each port has an entry. */
-	struct wbuf		 paths;		/* These are encoded. */
+	struct sidecar		 settings;	/* without the checks' paths */
+	bool			*taken;		/* indexed by port number */
+	struct wbuf		 paths;		/* encoded as msgpack */
 	size_t			 npaths;
 };
 
@@ -62,8 +62,8 @@ has_port(const char *address, uint16_t port)
 }
 
 /*
- * The proxy connects with its own permissions under the rules for ports.  A
- * check that has fewer must not point it at a further port.
+ * The proxy connects with its own permissions under the rules for ports. A
+ * check with fewer permissions must not make it connect to an additional port.
  */
 static bool
 may_reach(const struct review *r, const struct local_check *c, uint16_t port)
@@ -184,7 +184,7 @@ expose_check(struct review *r, struct local_check *c)
 	schema_clear(&check_path_schema, &path);
 }
 
-/* Any token can name an ID, but only the service's own can name the service. */
+/* Any token can set the destination's ID, so its name must match too. */
 static const struct local_service *
 destination_of(struct agent *a, const struct local_service *s)
 {

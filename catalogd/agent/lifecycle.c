@@ -1,6 +1,4 @@
-/*
- * The life of the agent; see lifecycle.h.
- */
+/* The lifecycle of the agent; see lifecycle.h. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,7 +77,7 @@ agent_free(struct agent *a)
 	free(a);
 }
 
-/* Which addresses are this host's decides which ports can conflict. */
+/* Call this when the host's addresses change, which can change conflicts. */
 static void
 update_ports(struct agent *a)
 {
@@ -99,7 +97,7 @@ agent_configure(struct agent *a, const struct conf_agent *conf,
 				    &a->cat.host_addresses);
 
 	schema_copy(&conf_agent_schema, &next, conf);
-	/* Consul's agents always carry it. */
+	/* Consul's agents always have this metadata key. */
 	if (strmap_get(&next.node_meta, "consul-network-segment") == NULL)
 		strmap_put(&next.node_meta, "consul-network-segment", "");
 	next.tagged_addresses.set = true;
@@ -173,7 +171,7 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	return 0;
 }
 
-/* Services whose check has been critical for longer than it allows. */
+/* Deregisters the services whose check has been critical for too long. */
 static void
 reap(struct agent *a, uint64_t now)
 {

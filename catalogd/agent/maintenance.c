@@ -28,7 +28,7 @@ agent_maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
 	agent_check_schedule(a, c);
 }
 
-/* Maintenance is on already: only its end changes. */
+/* Starts maintenance mode. If it is already on, only its end can change. */
 static void
 maintenance_on(struct agent *a, struct local_service *s, const char *id,
     const struct agent_maintenance *m, const char *token, uint64_t now)

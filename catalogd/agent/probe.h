@@ -16,7 +16,7 @@ void agent_probe_send(struct agent *, const struct local_check *, bool changed);
  */
 void agent_probe_pause(struct agent *, struct local_check *, bool keep_port);
 void agent_probe_stop(struct agent *, struct local_check *, bool keep_port);
-/* Everything that checkd is to run. */
+/* Calls the function for each check that checkd must run. */
 void agent_each_probe(struct agent *, void (*)(const struct msg_check *,
     void *arg), void *arg);
 

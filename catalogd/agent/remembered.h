@@ -9,16 +9,16 @@
 struct remembered {
 	RB_ENTRY(remembered) entry;
 	char		*id, *status, *output;
-	uint64_t	 left_ms;	/* of a TTL */
+	uint64_t	 left_ms;	/* the time left of its TTL */
 };
 
-/* left_ms: of a TTL; 0: it does not expire by itself. */
+/* left_ms is the time left of a TTL, or 0 if the state does not expire. */
 void agent_remember(struct agent *, const char *id, const char *status,
     const char *output, uint64_t left_ms);
-/* Forgets what nobody claimed. */
+/* Frees the states that no check has claimed. */
 void agent_remember_end(struct agent *);
 const struct remembered *agent_remembered(struct agent *, const char *id);
-/* Returns the one after that, or the first one after NULL. */
+/* Returns the next state, or the first one for NULL. */
 struct remembered *agent_remembered_next(struct agent *, struct remembered *);
 
 #endif

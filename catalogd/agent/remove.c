@@ -40,7 +40,7 @@ agent_service_drop(struct agent *a, struct local_service *s)
 
 	if (sidecar != NULL)
 		agent_service_drop(a, sidecar);
-	/* First: a crash shall not leave it behind without its checks. */
+	/* Delete its file first, so a crash cannot leave it without checks. */
 	if (s->source == AGENT_REMOTE)
 		a->ops.drop_service(s->svc.id, a->ops.arg);
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)

@@ -27,7 +27,7 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 	}
 	if (agent_service_find(a, svc->id) != NULL ||
 	    namesake_overrules_service(a, svc)) {
-		/* Files win over what the API left behind. */
+		/* A definition in a file overrides one stored by the API. */
 		a->ops.drop_service(svc->id, a->ops.arg);
 		schema_clear(&node_service_schema, svc);
 		return 0;
@@ -67,7 +67,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		new_check_clear(&n);
 		return 0;
 	}
-	/* That of a service has its id and name here alone. */
+	/* The definition of a service's check lacks the ID and the name. */
 	named = n.def;
 	named.id = n.chk.check_id;
 	named.name = n.chk.name;
@@ -100,7 +100,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	}
 	n.token = token;
 	n.source = AGENT_REMOTE;
-	/* Critical until known better: nothing unhealthy joins a pool. */
+	/* It starts as critical, so that no unhealthy instance gets traffic. */
 	str_set(&n.chk.status, HEALTH_CRITICAL);
 	c = agent_check_add(a, &n, now);
 	c->restored = true;

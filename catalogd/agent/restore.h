@@ -11,12 +11,12 @@
 
 #include "catalogd/agent/agent.h"
 
-/* Both take what they point to.  -1 and err: not restored. */
+/* Both take ownership of the item. They return -1 and set err on failure. */
 int agent_restore_service(struct agent *, struct node_service *,
     const char *token, bool may_expose, struct agent_error *err);
 /*
- * left_ms: of a maintenance mode that ends by itself; 0: it does not.  With
- * ACLs, a check that fails for want of its service is parked (parked.h).
+ * left_ms is the time left of a maintenance mode, or 0 if it has no end. With
+ * ACLs, a check whose service is missing is parked (parked.h).
  */
 int agent_restore_check(struct agent *, struct health_check *,
     struct check_def *, const char *token, uint64_t left_ms, uint64_t now,

@@ -9,10 +9,10 @@
 
 void agent_service_touch(struct agent *, struct local_service *);
 void agent_check_touch(struct agent *, struct local_check *);
-/* Tags as a server changed them (EnableTagOverride). */
+/* Adopts the tags that a server has changed (EnableTagOverride). */
 void agent_service_tags(struct agent *, struct local_service *,
     const struct strs *);
-/* Service name and tags are the service's, as the servers will have it. */
+/* Copies the service's name and tags to the check, as the servers do. */
 void agent_check_bind(struct agent *, struct health_check *);
 
 #endif

@@ -15,7 +15,7 @@
 struct verdict {
 	struct agent		*agent;
 	enum def_place		 place;
-	const char		*kind, *name;	/* "service", its name */
+	const char		*kind, *name;	/* e.g. "service" and "web" */
 	struct agent_error	*err;
 	bool			 refused;
 };
@@ -80,7 +80,7 @@ agent_validate_maintenance_id(const char *id, const char *service_id,
 	    "for the maintenance mode of the service \"%s\"", id, id + n);
 }
 
-/* A service, and the checks that come with it: they may have ids of others. */
+/* Authorizes a service and its checks, whose IDs may be another service's. */
 static int
 authorize_all(struct agent *a, const struct acl *acl,
     const struct node_service *svc, const struct check_def **defs, size_t n,

@@ -17,7 +17,7 @@ int agent_validate_stored_service(struct agent *, const struct node_service *,
     struct agent_error *);
 int agent_validate_check(struct agent *, const struct check_def *, enum def_place,
     struct agent_error *);
-/* On another service, such a check would block that one's maintenance mode. */
+/* Refuses a check with the ID of another service's maintenance check. */
 int agent_validate_maintenance_id(const char *id, const char *service_id,
     struct agent_error *);
 

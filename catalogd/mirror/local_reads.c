@@ -24,7 +24,7 @@
 #include "common/types/conf.h"
 #include "common/types/errors.h"
 
-#define BEHIND_MS	1000	/* for a row set to reach the checked index */
+#define BEHIND_MS	1000	/* the wait for the checked index */
 #define TURN_NS		(10 * NS_PER_MS)	/* for responses, in one turn */
 #define FILTER_NS	(100 * NS_PER_MS)	/* a server runs slower ones */
 #define REQUEST_MAX	32768	/* bytes; a server does not park more either */
@@ -44,7 +44,7 @@ struct local_read {
 	uint64_t		 timeout_end_ms; /* 0: none */
 	struct query_meta	 meta;		/* for the response */
 	uint64_t		 permissions;	/* from the check */
-	uint64_t		 seen;		/* row set's index before it */
+	uint64_t		 seen;		/* the index before the check */
 	bool			 checked;
 	void			*remote;	/* while SENT or CHECKING */
 	struct ev_timer		*timer;		/* while PARKED or BEHIND */
@@ -58,7 +58,7 @@ struct local_reads {
 	struct rng		 rng;
 	struct fair_queue	*ready;		/* the tokens take turns */
 	struct ev_timer		*turn;
-	uint64_t		 responses;	/* made from row sets */
+	uint64_t		 responses;	/* served from row sets */
 };
 
 /* Ends what the call does in its present state. */

@@ -81,11 +81,11 @@ void updater_delay(struct updater *, uint64_t ms);
 void updater_refresh(struct updater *);
 /* Ends the backoffs. */
 void updater_retry(struct updater *);
-/* Has it subscribe after its backoff, even if it makes no queries. */
+/* Makes it subscribe after its backoff, even if it makes no queries. */
 void updater_pull(struct updater *);
 /* Returns true if it has a stream, or will subscribe soon if it is pulled. */
 bool updater_is_usable(const struct updater *);
-/* Has it subscribe after that time, and make no query before. */
+/* Makes it subscribe after that time, and send no query before then. */
 void updater_subscribe_in(struct updater *, uint64_t ms);
 /* Sends the subscription that prepare() has held back, if there is one. */
 void updater_proceed(struct updater *);

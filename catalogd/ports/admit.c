@@ -14,9 +14,9 @@ struct request {
 	struct ports		*all;
 	const struct acl	*acl;
 	struct claimant		*claimant;
-	const struct claimant	*old;		/* It renews this, or NULL. */
+	const struct claimant	*old;		/* what it renews, or NULL */
 	uint64_t		 now;
-	char			*why;		/* NULL: not refused yet */
+	char			*why;		/* NULL unless it is refused */
 };
 
 /* ---- addresses ---- */

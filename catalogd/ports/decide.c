@@ -63,7 +63,7 @@ consult_token(struct ports *all, struct port *port, struct claim *claim)
 	return !schema_equal(&mesh_port_schema, facts, &before);
 }
 
-/* A reservation that has lost ends, and so does a closure that has no cause. */
+/* Drops a reservation that has lost, and reopens a closed use that now wins. */
 static void
 decide_port(struct ports *all, struct port *port)
 {

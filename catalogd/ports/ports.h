@@ -40,12 +40,13 @@ struct ports_env {
 /* A service or a check.  All members are borrowed. */
 struct port_registration {
 	const char			*id, *owner, *token;
-	const struct node_service	*service;	/* or else: */
+	const struct node_service	*service;	/* NULL for a check */
 	const struct msg_check		*check;
 	/* A file's service has this sidecar, for which no port was free. */
 	const struct node_service	*portless;
-	bool				 trusted;	/* by its source */
-	const struct acl		*acl;		/* NULL: no request */
+	/* Its source is trusted. */
+	bool				 trusted;
+	const struct acl		*acl;		/* NULL if no request */
 };
 
 /* ---- table.c ---- */
@@ -85,10 +86,10 @@ void ports_exempt_check(const struct ports *, struct msg_check *);
 bool ports_trusts(const struct ports *, const char *id, bool of_check);
 
 struct port_conflict {
-	const char	*id;		/* of the service or check */
+	const char	*id;		/* the ID of the service or check */
 	bool		 of_check;
 	const char	*address;
-	const char	*rival;		/* NULL: the agent itself */
+	const char	*rival;		/* NULL if it is the agent itself */
 	bool		 reserved;	/* The rival has only a reservation. */
 	bool		 inherited;	/* The use stays in force. */
 };
@@ -126,7 +127,10 @@ SCHEMA_DECLARE(ports_record, PORTS_RECORD)
 
 /* Fills in an empty record for a restart, and the lines for version 0.6.0. */
 void ports_record(struct ports *, struct ports_record *, struct strs *lines);
-/* Loads either before the first registration.  Otherwise, all is inherited. */
+/*
+ * Loads the record, or else the lines of version 0.6.0. Call it before the
+ * first registration. Without this call, every use counts as inherited.
+ */
 void ports_recall(struct ports *, const struct ports_record *,
     const struct strs *lines);
 

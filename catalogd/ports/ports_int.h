@@ -25,21 +25,21 @@ struct claim {
 
 /* A service, a check, or one reservation. */
 struct claimant {
-	RB_ENTRY(claimant)	 node;		/* unless it is reserved */
+	RB_ENTRY(claimant)	 node;		/* not used for a reservation */
 	TAILQ_ENTRY(claimant)	 entry;		/* in reserved or uncharged */
 	struct limit_share	 reservation;
 	char			*id, *owner, *token;
 	struct { struct claim *item; size_t n; bool set; } claims;
-	/* If an administrator has registered it, a hash of token and target. */
+	/* If an administrator registered it, this hashes token and target. */
 	uint64_t		 trust;
 	uint64_t		 version;
-	uint64_t		 until;		/* 0: the time has not begun */
+	uint64_t		 until;		/* a reservation's end, or 0 */
 	uint64_t		 listeners, named_ports;
 	bool			 of_check, trusted;
 	bool			 loops;		/* It connects to itself. */
 	bool			 served;	/* proxyd runs it. */
-	bool			 charged;	/* Its listeners fit. */
-	bool			 recalled;	/* Only the record has it. */
+	bool			 charged;	/* Its listeners are charged. */
+	bool			 recalled;	/* It is only in the record. */
 };
 
 struct port {
@@ -47,8 +47,8 @@ struct port {
 	LIST_ENTRY(port)	 entry, dirty_entry;
 	size_t			 n, nowned;	/* See port_is_owned(). */
 	uint16_t		 number;
-	bool			 dirty;		/* It needs a decision. */
-	bool			 unresolved;	/* A token can change that. */
+	bool			 dirty;		/* It must be decided again. */
+	bool			 unresolved;	/* A token is unresolved. */
 };
 
 /* The version that ran before this start. */
@@ -60,7 +60,7 @@ struct ports {
 	TAILQ_HEAD(claimants, claimant) reserved, uncharged;
 	LIST_HEAD(, port)	 used, dirty;
 	struct limit		*listeners, *named_ports, *reservations;
-	uint64_t		 demand;	/* for listeners, by all */
+	uint64_t		 demand;	/* total of wanted listeners */
 	uint64_t		 arrivals, changes, decided, retry_at;
 	size_t			 nclaims;
 	enum ports_origin	 origin;
@@ -98,13 +98,13 @@ void ports_touch(struct ports *, struct port *);
 const struct claimant *ports_prepare(struct ports *, struct claimant *,
     const struct port_registration *);
 bool ports_may_write_agent(const struct ports *, const struct acl *);
-/* Returns facts.shared for a token with this ACL, or else for an upgrade. */
+/* Returns facts.shared for a token with this ACL. NULL means an upgrade. */
 uint64_t ports_shared_by(const struct ports *, const struct claim *,
     const struct acl *);
 
 /* ---- decide.c ---- */
 
-/* Sets the winners on a port.  A claim can take part in place of a claimant. */
+/* Sets the winners on a port, optionally as if `added` replaced `replaced`. */
 void ports_compete(struct port *, struct claim *added,
     const struct claimant *replaced);
 /*

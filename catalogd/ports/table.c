@@ -9,7 +9,7 @@
 #include "common/model/owner.h"
 
 #define RESERVATIONS_MAX	1024
-#define RETRY_MS		1000	/* for tokens that are not resolved */
+#define RETRY_MS		1000	/* the retry of unresolved tokens */
 
 int
 claimant_compare(const struct claimant *a, const struct claimant *b)
@@ -179,7 +179,7 @@ ports_reserve(struct ports *all, const struct claim *claim)
 	if (facts.role == PORT_PUBLIC || !port_is_owned(&claim->use))
 		return;
 	facts.reserved = true;
-	/* The service's own token must not get what only trust has given it. */
+	/* The service's token must not inherit what trust has granted. */
 	facts.granted &= !facts.trusted;
 	facts.trusted = false;
 	c = claimant_new(claim->of->id, false, facts.owner);
@@ -348,7 +348,7 @@ trust_of(const struct ports *all, const struct port_registration *r,
 	const char	*token = str_or(r->token, "");
 	const char	*to = str_or(r->check != NULL ? r->check->target : "",
 			    "");
-	/* The record is JSON, whose numbers have 53 bits. */
+	/* The record is JSON, whose integers are exact only up to 53 bits. */
 	const uint64_t	 hash = owner_hash_token(token, strlen(token),
 			    owner_hash_token(to, strlen(to), 0)) >> 11 | 1;
 

@@ -120,10 +120,10 @@ struct disk {
 	bool		 step_due;	/* even if it has nothing to write */
 	bool		 displaced;	/* see disk_set_displaced() */
 
-	bool		 probing;	/* the writer has a probe */
+	bool		 probing;	/* The writer is running a probe. */
 	bool		 probe_writes;	/* that probe includes a write */
 	int		 probe_error;	/* of the last one */
-	uint64_t	 probe_ms;	/* when the next one is due */
+	uint64_t	 probe_ms;	/* when the next probe is due */
 
 	struct snapshot_job *snap;	/* being written, or staged */
 	size_t		 nreaders;

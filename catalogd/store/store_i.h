@@ -265,7 +265,7 @@ struct virtual_table {
 	RB_HEAD(virtual_names, virtual_row) names;
 	RB_HEAD(virtual_offsets, virtual_row) offsets;
 	uint32_t		 counter;	/* the last offset assigned */
-	size_t			 instances;	/* in the mesh */
+	size_t			 instances;	/* counts mesh instances */
 	size_t			 transparent;	/* of those */
 };
 

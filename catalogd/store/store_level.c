@@ -294,7 +294,7 @@ static const struct store_feature several_ports = { 6,
     "services with several ports", "register them with one port" };
 static const struct store_feature session_checks = { LEVEL_SESSION_CHECKS,
     "checks that follow a session", "deregister them" };
-/* A downgrade drops the virtual addresses, which only these depend on. */
+/* A downgrade drops the virtual addresses, which only these sidecars need. */
 static const struct store_feature transparent_sidecars = { LEVEL_VIRTUAL,
     "transparent sidecars", "list their upstreams and remove the mode, or "
     "deregister them" };

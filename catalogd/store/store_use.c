@@ -18,7 +18,7 @@
 #define KEEP_MIN	64
 /* The names of unset fields and an agent's index add this much to a row. */
 #define ROW_OVERHEAD	256
-/* A status and output count as this much, so that no result needs room. */
+/* A status and output count as this many bytes, so no result is refused. */
 #define RESULT_BYTES	256
 
 struct store_use {

@@ -12,7 +12,7 @@
 #include "common/types/virtual.h"
 
 #define TABLE_INDEX	"service-virtual-ips"
-/* Unused rows are looked for once in this many assignments. */
+/* Unused rows are swept once in this many assignments. */
 #define SWEEP_INTERVAL	1024
 
 static int

@@ -24,9 +24,9 @@ struct old {
 	struct wbuf		 key, body;	/* no body: no server has
 						   answered it */
 	char			*token, *dc;	/* of the question */
-	struct limit_share	 share;		/* of a hash of the token */
+	struct limit_share	 share;	/* charged to a hash of the token */
 	uint64_t		 at;
-	uint64_t		 used_ms;	/* of the last request */
+	uint64_t		 used_ms;	/* time of the last request */
 	bool			 led;		/* and servers had a leader since */
 	uint64_t		 until;		/* is corrected though they have */
 	uint64_t		 hash;		/* as it was corrected last */
@@ -124,8 +124,8 @@ write_key(const struct service_request *q, struct wbuf *key)
 }
 
 /*
- * Makes an entry the last to be evicted.  The cache has two bounds, so an entry
- * counts by the one it uses more of.
+ * Charges an entry, and makes it the last to be evicted. The cache limits both
+ * bytes and entries, so an entry counts by the limit that it uses more of.
  */
 static void
 weigh(struct health *h, struct old *o)
@@ -183,7 +183,7 @@ get(struct health *h, const struct service_request *q, struct wbuf *key,
 
 /*
  * Evicts idle entries, and then the least recently used ones of the token that
- * has the most.
+ * uses most of the cache.
  */
 static void
 make_room(struct health *h, uint64_t now)

@@ -84,8 +84,8 @@ struct views {
 	bool			 corrects;	/* views_correct() */
 	bool			 guarded, acls;	/* views_guard() */
 	bool			 frozen;	/* views_frozen() */
-	bool			 silent;	/* views_silent() */
-	uint64_t		 release_ms;	/* alone_release(), or 0 */
+	bool			 silent;	/* see views_silent() */
+	uint64_t		 release_ms;	/* set by alone_release() */
 	bool			 news;		/* of agents, not looked at */
 	uint64_t		 due;		/* when the next view needs no
 						   correction any more */

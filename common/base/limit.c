@@ -12,8 +12,8 @@
 #include "common/base/util.h"
 
 #define SIDECAR		"-sidecar-proxy"
-#define OWNERS_PART	32	/* The last 1/32 is only for smaller owners. */
-#define DIGITS_MAX	20	/* A size_t has no more in decimal. */
+#define OWNERS_PART	32	/* The last 1/32 is kept for smaller owners. */
+#define DIGITS_MAX	20	/* the decimal digits of a size_t */
 #define RUNS_MAX	65536	/* Further calls join the newest run. */
 
 static const struct row {

@@ -34,9 +34,9 @@ struct limit_share {
 	bool			 pinned;	/* It must not be evicted. */
 	struct limit		*limit;		/* NULL after its release */
 	uint64_t		 amount;
-	char			*owner, *key;	/* key includes the member. */
-	struct fair_item	 turn;		/* while it waits */
-	TAILQ_ENTRY(limit_share) entry;		/* while it is held */
+	char			*owner, *key;	/* The key names the member. */
+	struct fair_item	 turn;	/* its queue entry while it waits */
+	TAILQ_ENTRY(limit_share) entry;		/* linked while it is held */
 };
 
 /* The caller chooses the unit of the size and of all amounts. */
@@ -71,7 +71,7 @@ void limit_subtract(struct limit *, const char *owner, const char *member,
 /* Releases the share, and then holds the amount, even beyond the limit. */
 void limit_hold(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
-/* Like limit_hold(), but returns false instead if limit_admits() does. */
+/* Like limit_hold(), but only if limit_admits() agrees. Returns that result. */
 bool limit_take(struct limit *, struct limit_share *, const char *owner,
     const char *member, uint64_t amount);
 /* Changes the amount of a share that is held, but not its age. */

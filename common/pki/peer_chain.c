@@ -12,8 +12,8 @@
 
 #include "common/base/log.h"
 
-#define CHAIN_MAX	16	/* certificates; this is GnuTLS's own limit */
-/* This is the least strength of keys that the priority NORMAL accepts. */
+#define CHAIN_MAX	16	/* GnuTLS's own limit on certificates */
+/* This is the minimum key strength that the priority NORMAL accepts. */
 #define VERIFY_FLAGS	GNUTLS_PROFILE_TO_VFLAGS(GNUTLS_PROFILE_LOW)
 #define WRONG_ISSUER							\
 	(GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE)

@@ -16,11 +16,11 @@
 #define TICKET_MARK		"disco1-"	/* so begins a line */
 #define TICKET_MAX		1024		/* bytes of a line */
 #define TICKET_SERVERS_MAX	16
-#define TICKET_NAME_MAX		63		/* of a datacenter */
+#define TICKET_NAME_MAX		63	/* the length of a datacenter's name */
 #define TICKET_CA_LEN		32		/* SHA-256 of its certificate */
 #define TICKET_SECRET_LEN	16
 #define TICKET_HASH_TEXT	65		/* in hex, with its NUL */
-/* It identifies a node's token, also in earlier versions, and cannot change. */
+/* Earlier versions find a node's token by this text too. Never change it. */
 #define TICKET_TOKEN_TEXT	"Agent token for %s, issued for a ticket"
 /* The description of a new datacenter's token for replication begins so. */
 #define TICKET_REPLICATION_TEXT	"Replication token for "

@@ -138,7 +138,7 @@ role_at(const struct port_use *holder, const struct port_use *check)
 	return overlap(holder, check) ? holder->facts.role : PORT_ROLES;
 }
 
-/* May a service check the shared address because it has this use of it? */
+/* Returns true if the service's own use lets it check the shared address. */
 static bool
 entitles(const struct port_use *own, const struct port_use *rival)
 {

@@ -11,7 +11,7 @@
 #include "common/types/sidecar.h"
 
 struct port_use {
-	struct listen_entry	 at;		/* This is facts.address. */
+	struct listen_entry	 at;		/* facts.address, parsed */
 	struct mesh_port	 facts;
 	/* port_decide() sets this.  It is NULL if the use is in force. */
 	const struct port_use	*winner;

@@ -44,8 +44,8 @@ struct calls {
 	uint32_t		 next_id;
 	uint64_t		 number;	/* of the answer that is given now */
 	uint64_t		 before;	/* of which it says the rest */
-	const uint8_t		*body;		/* of that answer, and ... */
-	struct shared		*shared;	/* ... its buffer, or NULL */
+	const uint8_t		*body;		/* the body of that response */
+	struct shared		*shared;	/* the body's buffer, or NULL */
 };
 
 static int

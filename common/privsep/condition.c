@@ -23,7 +23,7 @@ const struct condition_row condition_rows[CONDITION_KINDS] = {
 struct held {
 	struct held	*next;		/* of the same kind; a newer one */
 	char		*subject, *evidence;
-	char		*fix;		/* NULL: that of the kind */
+	char		*fix;		/* NULL selects the kind's own fix. */
 	int64_t		 since_ns;	/* by the wall clock */
 	uint64_t	 began_ms, set_ms;	/* monotonic */
 	bool		 fresh;		/* set since the last sweep */

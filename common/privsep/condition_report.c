@@ -252,7 +252,7 @@ condition_report_has_leader(struct condition_report *r)
 				    "several seconds, but a server has just "
 				    "confirmed that there is one.";
 
-	/* That leader could be the other cluster's. */
+	/* If there is a second cluster, the leader could belong to it. */
 	for (size_t i = 0; i < r->conditions.n; i++)
 		if (kind_of(&r->conditions.item[i]) == CONDITION_SECOND_CLUSTER)
 			return;

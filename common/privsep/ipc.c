@@ -31,7 +31,7 @@
 #define OUT_IOV		16
 #define LONG_ANSWER	2048	/* bytes of body */
 #define BATCH		(256u << 10)	/* a link with more is congested */
-#define SENT_PER_TURN	(1u << 20)	/* however fast the peer reads */
+#define SENT_PER_TURN	(1u << 20)	/* even if the peer reads faster */
 #define READS_PER_TURN	8	/* so that one link cannot hold up the others */
 
 struct out {

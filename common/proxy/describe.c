@@ -21,7 +21,7 @@
 #include "common/types/virtual.h"
 
 #define LOOPBACK	"127.0.0.1"
-#define DEFAULT_SOCKET_MODE "0666"	/* Any user can call a port too. */
+#define DEFAULT_SOCKET_MODE "0666"	/* as open as a TCP port is */
 #define OCTAL		8
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define TIMEOUT_MAX_MS	(3600 * 1000)

@@ -17,7 +17,7 @@
 #include "common/proxy/mtls.h"
 
 #define BIND_RETRY_MS	2000
-#define RETRIES_MAX	8	/* of failing paths, for each service */
+#define RETRIES_MAX	8	/* concurrent retries of paths per service */
 /* An idle connection is closed this long after the application's half-close. */
 #define HALF_CLOSED_MS	(3600 * 1000ull)
 /* A sidecar logs this many errors per interval; the counters have them all. */

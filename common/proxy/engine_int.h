@@ -39,15 +39,15 @@ struct engine_conn {
 	struct stream		*local;		/* to the application */
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
-	struct limit_share	 share;		/* in handshakes, then conns */
+	struct limit_share	 share;	/* counts in handshakes, then conns */
 
 	/* Inbound */
 	bool			 denied;
 	char			*caller;	/* NULL until it is verified */
 
 	/* Exposed */
-	char			*exposed_at;	/* This is the listener. */
-	struct gate		*gate;		/* It is NULL until bytes come. */
+	char			*exposed_at;	/* the listener's address */
+	struct gate		*gate;	/* NULL until the first bytes arrive */
 
 	/* Outbound */
 	char			*listen;	/* identifies the upstream */
@@ -56,16 +56,16 @@ struct engine_conn {
 	char			*service;	/* that the instance must be */
 	uint64_t		 secured_ms;	/* when the handshake ended */
 	struct limit_share	 dial;		/* of the current attempt */
-	struct ev_timer		*dial_timer;	/* ends its wait for that */
+	struct ev_timer		*dial_timer;	/* ends the wait for `dial` */
 	uint64_t		 dial_ms;	/* when the attempt began */
 	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
 	bool			 connected;	/* the current attempt is */
-	uint16_t		 source_port;	/* of net, to detect a loop */
+	uint16_t		 source_port;	/* local port; detects loops */
 
 	/* Redirected */
-	struct ev_timer		*wait_timer;	/* while it has no upstream */
-	bool			 passes;	/* it leaves the mesh */
+	struct ev_timer		*wait_timer;	/* waits for an upstream */
+	bool			 passes;	/* It bypasses the mesh. */
 };
 TAILQ_HEAD(engine_conn_list, engine_conn);
 
@@ -99,8 +99,9 @@ struct engine_listener {
 	struct acceptor		*acceptor;	/* NULL: it is not open */
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
-	const struct sidecar_exposed *exposed;	/* It is there too, or NULL. */
-	uint64_t		 mode;		/* A Unix socket has this. */
+	/* This also points into the sidecar's state, or is NULL. */
+	const struct sidecar_exposed *exposed;
+	uint64_t		 mode;	/* the permissions of a Unix socket */
 	const struct target_tables *tables;	/* the sidecar holds them */
 	struct balance		 balance;
 	struct engine_path	 path;
@@ -130,7 +131,7 @@ struct engine {
 	RB_HEAD(engine_ids, engine_sidecar) ids;
 	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
 	struct handshakes	*queue;		/* of both directions */
-	struct limit		*handshakes;	/* only the inbound ones */
+	struct limit		*handshakes;	/* limits inbound handshakes */
 	struct limit		*conns, *dials, *retries;
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;

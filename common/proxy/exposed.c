@@ -1,7 +1,7 @@
 /*
- * The connections to exposed paths, which a gate filters.  Their callers prove
- * nothing, so each one counts as an unfinished handshake until it ends, and
- * makes room for the mesh when the proxy is full.
+ * The connections to exposed paths, which a gate filters. Their callers are
+ * unauthenticated, so each connection counts as an unfinished handshake until
+ * it ends, and is closed in favour of the mesh when the proxy is full.
  */
 #include <netinet/in.h>
 #include <unistd.h>

@@ -37,7 +37,7 @@ follower_add_feed(struct follower *f, enum feed_kind kind,
 		    target);
 	} else if (kind == FEED_ADDRESS) {
 		feed->request.name = upstream->listen;
-		feed->request.caller = NULL;	/* until there is a call */
+		feed->request.caller = NULL;	/* set to report a call */
 	} else if (upstream != NULL) {
 		feed->request.name = str_or(upstream->name, "");
 		feed->request.datacenter = str_or(upstream->datacenter, "");

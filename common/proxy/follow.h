@@ -128,7 +128,7 @@ void follower_use(struct follower *, const char *address);
 const struct sidecar *follower_state(const struct follower *);
 /* Adds a sentence for each feed that is failing. */
 void follower_problems(const struct follower *, struct strs *);
-/* Maps each of those that is about the instances of a service to its name. */
+/* Maps each problem about a service's instances to that service's name. */
 void follower_problem_services(const struct follower *, struct strmap *);
 
 /*

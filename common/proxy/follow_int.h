@@ -22,23 +22,23 @@
 
 struct feed {
 	TAILQ_ENTRY(feed)	 entry;
-	LIST_ENTRY(feed)	 user_entry;	/* in its source */
+	LIST_ENTRY(feed)	 user_entry;	/* in the users of its source */
 	struct followers	*group;
-	struct follower		*follower;	/* NULL: the feed is shared */
-	struct source		*source;	/* that it uses or is part of */
+	struct follower		*follower;	/* NULL if the feed is shared */
+	struct source		*source;	/* the source that it is in */
 	struct feed_request	 request;
 	struct sidecar_upstream	*upstream;	/* in the state, or NULL */
-	struct upstream_target	*target;	/* of that upstream, or NULL */
+	struct upstream_target	*target;	/* its target there, or NULL */
 	struct ev_timer		*timer;		/* NULL for a subscription */
-	void			*handle;	/* if it is running */
-	char			*problem;	/* NULL: it succeeded last */
+	void			*handle;	/* the running request */
+	char			*problem;	/* the last error, or NULL */
 	struct query_loop	 loop;
-	size_t			 skipped;	/* targets of the chain */
+	size_t			 skipped;	/* counts omitted targets */
 	struct limit_share	 failovers;
 	bool			 running;
-	bool			 known;		/* by a result or a denial */
-	bool			 denied;	/* by the last response */
-	bool			 revokes;	/* by a denial */
+	bool			 known;	/* It has had a result or a denial. */
+	bool			 denied;	/* It was denied last time. */
+	bool			 revokes;	/* The denial revokes it. */
 	bool			 chainless;	/* the servers give no chain */
 };
 
@@ -51,7 +51,7 @@ struct intention_table {
 	char			*service;
 	struct sidecar_rows	 content;
 	uint64_t		 index, history_id;
-	size_t			 refs;		/* of sources */
+	size_t			 refs;	/* the number of sources that use it */
 	bool			 unsent;	/* the content has changed */
 	bool			 filled;	/* it was sent at least once */
 };
@@ -68,22 +68,22 @@ struct source {
 	/* The name and the datacenter, and what a chain resolves them to. */
 	struct sidecar_upstream	 resolved;
 	struct intention_table	*table;		/* NULL for a chain */
-	uint64_t		 began_index;	/* of the table, when asked */
-	bool			 permitted;	/* to use the table */
+	uint64_t		 began_index;	/* table index at the request */
+	bool			 permitted;	/* It may use the table. */
 };
 
 struct follower {
 	LIST_ENTRY(follower)	 entry;
 	struct followers	*group;
 	struct sidecar		 state;		/* without the roots */
-	struct sidecar		 reported;	/* the last one for changed() */
+	struct sidecar		 reported;	/* last passed to changed() */
 	char			*token;
-	struct fair_item	 turn;		/* for changed() */
+	struct fair_item	 turn;	/* its entry in the queue `changed` */
 	TAILQ_HEAD(feed_list, feed) feeds;	/* all but the roots */
-	struct source		*intentions;	/* NULL: it does not listen */
-	struct destinations	*destinations;	/* NULL: not transparent */
+	struct source		*intentions;	/* NULL if it does not listen */
+	struct destinations	*destinations;	/* NULL unless transparent */
 	bool			 allowed;
-	bool			 lost_table;	/* and has not reported it */
+	bool			 lost_table;	/* The loss is unreported. */
 };
 
 struct followers {
@@ -93,10 +93,10 @@ struct followers {
 	char			*node, *datacenter;
 	struct rng		 rng;
 	LIST_HEAD(, follower)	 members;
-	struct fair_queue	*changed;	/* members, by service */
-	struct ev_job		*job;		/* reports them */
+	struct fair_queue	*changed;	/* those changed, by service */
+	struct ev_job		*job;	/* reports the changed members */
 	struct ev_timer		*pause;		/* runs during congestion */
-	struct feed		 roots_feed;	/* runs while there are any */
+	struct feed		 roots_feed;	/* runs if there are members */
 	char			*roots, *trust_domain;
 	struct strs		 peer_domains;
 	RB_HEAD(feed_sources, source) sources;
@@ -104,7 +104,8 @@ struct followers {
 	struct subset_filters	 filters;
 	struct limit		*failovers;
 	uint64_t		 last_table;	/* the highest number so far */
-	bool			 lost_table;	/* may be true of a member */
+	/* Some member may have lost its table. */
+	bool			 lost_table;
 };
 
 RB_PROTOTYPE(feed_sources, source, entry, compare_sources)

@@ -14,8 +14,8 @@
 #include "common/proxy/follow_int.h"
 
 /*
- * Beyond this many, the one that was used longest ago is forgotten.  Each keeps
- * two requests open, and by default the agent allows a token 200.
+ * Beyond this many, the least recently used destination is evicted. Each keeps
+ * two requests open, and by default the agent allows 200 for a token.
  */
 #define DESTINATIONS_MAX	80
 /* Two responses can disagree about an address for a moment after a restore. */
@@ -24,7 +24,7 @@
 struct destination {
 	TAILQ_ENTRY(destination) entry;
 	struct sidecar_upstream	 upstream;
-	struct feed		*lookup;	/* its FEED_ADDRESS */
+	struct feed		*lookup;	/* its FEED_ADDRESS feed */
 	uint64_t		 used_ms;
 	bool			 obsolete;	/* the next review removes it */
 };
@@ -34,8 +34,8 @@ struct destinations {
 	size_t			 n;
 	struct virtual_response	 policy;	/* for the follower's service */
 	struct ev_timer		*timer;		/* for the next review */
-	bool			 known;		/* the policy is */
-	bool			 failing;	/* its feed is */
+	bool			 known;		/* The policy has been read. */
+	bool			 failing;	/* The policy's feed fails. */
 };
 
 /* ---- destinations ---- */
@@ -77,7 +77,7 @@ forget(struct follower *f, struct destination *d)
 	free(d);
 }
 
-/* A listed upstream of the same service lends its settings. */
+/* It takes the settings of a listed upstream of the same service. */
 static void
 set_service(struct follower *f, struct destination *d, const char *service)
 {

@@ -1,8 +1,8 @@
 /*
- * A gate stands between a stranger's connection and an application, and passes
- * one HTTP request for one path.  It reads the whole request first, and writes
- * it anew, so the application never parses bytes that the stranger has framed.
- * Pure.
+ * A gate filters the connection from an unauthenticated caller to an
+ * application, and passes one HTTP request for one path. It reads the whole
+ * request first and then encodes it again, so the application never parses the
+ * caller's own framing. The module is pure.
  */
 #ifndef COMMON_PROXY_GATE_H
 #define COMMON_PROXY_GATE_H

@@ -19,9 +19,9 @@ enum stage { READING_HEAD, READING_BODY, FORWARDED, RESPONDING };
 struct gate_h1 {
 	struct gate	 gate;
 	enum stage	 stage;
-	struct wbuf	 in;		/* This is the head so far. */
-	struct wbuf	 request;	/* The application gets this. */
-	long long	 body_left;	/* It is -1 without Content-Length. */
+	struct wbuf	 in;		/* the request head received so far */
+	struct wbuf	 request;	/* the request for the application */
+	long long	 body_left;	/* -1 without a Content-Length */
 	struct h1	 response;
 };
 
@@ -91,7 +91,7 @@ read_field(struct gate_h1 *g, char *line)
 	return GATE_PASSES;
 }
 
-/* Writes the head anew.  Each line of the text ends with CRLF. */
+/* Parses and re-encodes the head. Each line of the text ends with CRLF. */
 static enum gate_status
 read_head(struct gate_h1 *g, char *text)
 {

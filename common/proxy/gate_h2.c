@@ -20,16 +20,16 @@
 struct message {
 	struct { nghttp2_nv *item; size_t n; bool set; } fields;
 	size_t		 fields_size;
-	struct wbuf	 body;		/* This has not been passed on yet. */
+	struct wbuf	 body;		/* the bytes not yet passed on */
 	bool		 ended;
 };
 
 struct gate_h2 {
 	struct gate	 gate;
 	nghttp2_session	*caller, *app;	/* app is NULL until a request passes. */
-	int32_t		 caller_id, app_id;	/* of the streams */
+	int32_t		 caller_id, app_id;	/* the two stream IDs */
 	struct message	 request, response;
-	bool		 responded;	/* The caller has a status. */
+	bool		 responded;	/* A status was sent to the caller. */
 };
 
 /* ---- messages ---- */
@@ -91,7 +91,7 @@ ends_stream(const nghttp2_frame *frame)
 	    (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
 }
 
-/* Ends the caller's stream with a status, or with a reset if it has one. */
+/* Ends the caller's stream with a status, or with a reset if one was sent. */
 static void
 refuse(struct gate_h2 *g, enum gate_status status)
 {
@@ -210,7 +210,7 @@ on_caller_field(nghttp2_session *session, const nghttp2_frame *frame,
 	(void)flags;
 	if (g->caller_id == 0)
 		g->caller_id = frame->hd.stream_id;
-	/* nghttp2 resets the stream, which is not the first. */
+	/* Only the first stream is served. This makes nghttp2 reset others. */
 	if (frame->hd.stream_id != g->caller_id)
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	if (frame->headers.cat != NGHTTP2_HCAT_REQUEST || g->request.ended ||

@@ -9,7 +9,7 @@
 /* Returns true if a request can name the path: it is printable ASCII. */
 bool gate_path_is_valid(const char *);
 /*
- * Judges a request.  Its target must be the path byte for byte, and can add a
+ * Validates a request. Its target must be the path byte for byte, and can add a
  * query unless the path has one.
  */
 enum gate_status gate_judge(const char *path, const char *method,

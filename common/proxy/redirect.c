@@ -13,7 +13,7 @@
 #include "common/proxy/engine_int.h"
 #include "common/types/virtual.h"
 
-/* So many of the newest connections are searched for a loop. */
+/* The search for a loop covers this many of the newest connections. */
 #define LOOP_SEARCH	64
 #define MESH_ONLY	"the mesh entry sets MeshDestinationsOnly"
 

@@ -27,7 +27,7 @@ struct match {
 struct pager {
 	const struct summary_page	*page;
 	struct summary_totals		*totals;
-	struct wbuf			 text;	/* of the current row */
+	struct wbuf			 text;	/* the row's searchable text */
 	struct {
 		struct match	*item;
 		size_t		 n;

@@ -15,16 +15,16 @@ enum takeover_kind {
 	TAKEOVER_UNASKED,	/* The first call has not ended. */
 	TAKEOVER_SILENT,
 	TAKEOVER_STANDBY,
-	TAKEOVER_CONSUL,	/* It is a Consul server. */
-	TAKEOVER_DISCO		/* It is a disco server. */
+	TAKEOVER_CONSUL,
+	TAKEOVER_DISCO
 };
 
 /* The last response from an RPC address.  The decision frees nothing. */
 struct takeover_peer {
 	char			*address;
 	enum takeover_kind	 kind;
-	struct takeover_vote	 vote;		/* This is a standby's. */
-	char			*leader;	/* A server reports this. */
+	struct takeover_vote	 vote;	/* set if the peer is a standby */
+	char			*leader;	/* set if it is a server */
 	/*
 	 * A Consul server has reported its leader and then this log, both after
 	 * the last change of any vote.  The log has no conf_index, and no
@@ -45,7 +45,7 @@ enum takeover_action {
 enum takeover_wait {
 	WAIT_RESPONSES,		/* A first response is outstanding. */
 	WAIT_CONSUL_LEADS,	/* The subject is Consul's leader. */
-	WAIT_VOTES,		/* The standbys have too few. */
+	WAIT_VOTES,		/* The standbys have too few votes. */
 	WAIT_HALF_SILENT,	/* They have half, but the subject is silent, */
 	WAIT_HALF_LEADER,	/* or it knows a leader, */
 	WAIT_HALF_DIFFERS,	/* or its log has another term or servers, */
@@ -60,8 +60,9 @@ struct takeover_decision {
 	enum takeover_action	 action;
 	enum takeover_wait	 wait;
 	const char		*subject;	/* An address or a node ID. */
-	size_t			 votes, voters;	/* The standbys have so many. */
-	bool			 examine;	/* It needs Consul's logs. */
+	/* Consul has `voters` voters, and the standbys hold `votes` of them. */
+	size_t			 votes, voters;
+	bool			 examine;	/* Fetch Consul's logs. */
 };
 
 /* n must not exceed TAKEOVER_PEERS_MAX. */

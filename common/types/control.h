@@ -10,7 +10,7 @@ enum control_action {
 	CONTROL_CREATE = 1,
 	CONTROL_JOIN,
 	CONTROL_RESTART,	/* if a reload has skipped a key */
-	CONTROL_RENAME		/* a client needs a ticket for that */
+	CONTROL_RENAME		/* A client needs a ticket for this. */
 };
 
 #define CONTROL_REQUEST(F, T)						\
@@ -18,7 +18,7 @@ enum control_action {
 	F(T, STR, , ticket, "Ticket", S_SECRET, NULL)			\
 	F(T, STR, , backup, "Backup", 0, NULL)	/* an absolute path */	\
 	F(T, STR, , digest, "Digest", 0, NULL)	/* of the backup */	\
-	F(T, STR, , node, "Node", 0, NULL)	/* of -node */		\
+	F(T, STR, , node, "Node", 0, NULL)	/* -node */		\
 	/* A service manager can hide a new host name from the agent. */ \
 	F(T, STR, , hostname, "Hostname", 0, NULL)			\
 	F(T, BOOL, , knows_server, "KnowsServer", 0, NULL)		\

@@ -22,7 +22,7 @@
 #define TAG_READ_REPLICA	"read_replica"
 /* An agent has this tag while it takes a share of the external checks. */
 #define TAG_EXTERNAL_CHECKS	"external_checks"
-/* A standby that has replaced a Consul server advertises its RPC port so. */
+/* A standby that has replaced a Consul server has its RPC port in this tag. */
 #define TAG_STANDBY		"disco_standby"
 
 #endif

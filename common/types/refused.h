@@ -12,7 +12,7 @@
 	F(T, STR, , method, "Method", 0, NULL)				\
 	/* This is the path of the route, without a name at its end. */	\
 	F(T, STR, , path, "Path", 0, NULL)				\
-	/* This is "service" or "key" if Name is one, or else empty. */	\
+	/* "service" or "key" if Name names one; otherwise empty. */	\
 	F(T, STR, , resource, "Resource", 0, NULL)			\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, UINT, , status, "Status", 0, NULL)				\

@@ -512,7 +512,7 @@ SCHEMA_DECLARE(indexed_node_dump, INDEXED_NODE_DUMP)
 	F(T, UINT, , passing, "ChecksPassing", 0, NULL)			\
 	F(T, UINT, , warning, "ChecksWarning", 0, NULL)			\
 	F(T, UINT, , critical, "ChecksCritical", 0, NULL)
-/* With DiscoPage: Matches counts the rows before the limit, the rest all. */
+/* For DiscoPage. Matches ignores the limit, and the others count all rows. */
 #define SUMMARY_TOTALS(F, T)						\
 	F(T, UINT, , rows, "Rows", 0, NULL)				\
 	F(T, UINT, , matches, "Matches", 0, NULL)			\

@@ -178,7 +178,7 @@ enum port_role {
 	F(T, UINT, , role, "Role", 0, NULL)				\
 	/* This is the order of arrival. */				\
 	F(T, UINT, , since, "Since", 0, NULL)				\
-	/* It may share the port with the uses that arrived before this. */ \
+	/* It may share the port with uses whose Since is below this. */ \
 	F(T, UINT, , shared, "Shared", S_OMIT, NULL)			\
 	/* proxyd runs the sidecar, or the rules treat it as if it did. */ \
 	F(T, BOOL, , proxyd, "Proxyd", S_OMIT, NULL)			\

@@ -122,7 +122,7 @@ SCHEMA_DECLARE(ticket_joined, TICKET_JOINED)
 	F(T, ANY, , auto_config, "auto_config", S_SECRET, NULL) /* an	\
 					auto_config_task, or none */	\
 	F(T, BOOL, , has_acls, "has_acls", 0, NULL) /* a backup has */	\
-	F(T, BOOL, , refused, "refused", 0, NULL) /* by a server */	\
+	F(T, BOOL, , refused, "refused", 0, NULL) /* by the servers */	\
 	F(T, STR, , error, "error", 0, NULL)	/* NULL: it is done */
 SCHEMA_DECLARE(errand, ERRAND)
 

@@ -29,7 +29,8 @@
 #define ABANDON_S	3	/* the time for releasing a lost lock */
 #define STATUS_SIGNAL	128	/* plus the signal's number */
 #define RETRIES		3	/* the default of -monitor-retry */
-#define RETRY_MS	8000	/* an agent holds a request for 7 s, then we pause */
+/* An agent holds a request for 7 s, and a pause follows. */
+#define RETRY_MS	8000
 
 struct run {
 	struct lock	 lock;
@@ -38,7 +39,7 @@ struct run {
 	uint64_t	 retries;
 	char		**argv;		/* of the command */
 	sigset_t	 mask;		/* the signals that the caller blocks */
-	sigset_t	 passed_on;	/* to the command */
+	sigset_t	 passed_on;	/* signals passed on to the command */
 };
 
 static const int		 caught[] = { SIGHUP, SIGINT, SIGTERM, SIGUSR1 };
@@ -408,7 +409,7 @@ clean_prefix(const char *s)
 	return wb_detach_str(&b);
 }
 
-/* Returns the lock delay that leaves time for the retries, or else the longest. */
+/* Returns a lock delay long enough for the retries, up to the maximum. */
 static uint64_t
 delay_for(uint64_t retries)
 {

@@ -54,7 +54,7 @@ struct work {
 	char			*raft, *made;	/* DIR/raft, and before it is */
 	char			 id[37];	/* the server's */
 	char			*fence;		/* NULL if there is none */
-	int			 lock;		/* of DIR, or -1 */
+	int			 lock;		/* the lock on DIR, or -1 */
 	const char		*address;
 	bool			 follow;
 	struct strmap		 servers;	/* ID: "10.0.0.2:8300" */

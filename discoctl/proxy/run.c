@@ -27,7 +27,7 @@
 #include "discoctl/proxy/run.h"
 #include "discoctl/proxy/task.h"
 
-#define ENVOY_ID	"101"	/* This is the user and the group in its image. */
+#define ENVOY_ID	"101"	/* the user and group ID in Envoy's image */
 
 struct proxy {
 	struct ev		*ev;
@@ -36,7 +36,7 @@ struct proxy {
 	struct sidecar		 settings;
 	struct followers	*followers;
 	struct follower		*follower;
-	int64_t			 outbound_port;	/* the last one that was set */
+	int64_t			 outbound_port;	/* the last port that was set */
 	bool			 for_envoy;	/* until it is registered */
 	bool			 in_image;	/* See PROXY_IN_IMAGE. */
 };
@@ -45,9 +45,9 @@ struct proxy {
 
 struct fetch {
 	struct feed		*feed;
-	atomic_bool		 cancelled;	/* its thread reads this */
+	atomic_bool		 cancelled;	/* read by its thread */
 	struct feed_request	 request;
-	char			*name, *datacenter, *caller;	/* its own */
+	char			*name, *datacenter, *caller;	/* copies */
 	struct upstream_target	 target;	/* has only its filter */
 	struct mesh_result	 result;
 };

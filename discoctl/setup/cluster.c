@@ -123,7 +123,7 @@ cmd_cluster_create(struct ctl *c, int argc, char **argv)
 
 /* ---- join ---- */
 
-/* The intermediate certificate that came for the ticket is not renewed. */
+/* Asks the primary for a renewable intermediate to replace the ticket's. */
 static bool
 has_own_intermediate(struct ctl *c, void *arg)
 {

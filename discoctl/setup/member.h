@@ -19,13 +19,13 @@ bool member_set_name(const struct local_agent *, const char *name,
     struct control_request *);
 
 /*
- * Adds the ticket in a file, or on standard input if path is NULL.  founds gets
- * the name of the datacenter that the ticket creates, or "".
+ * Adds the ticket that is in the file, or on standard input if path is NULL.
+ * Sets founds to the name of the datacenter that the ticket creates, or "".
  */
 bool member_add_ticket(const struct local_agent *, const char *path,
     struct control_request *, char founds[TICKET_NAME_MAX + 1]);
 
-/* what is for the error message, as in request(). */
+/* `what` is used in the error message, as in request(). */
 bool member_read_node(struct ctl *, const char *what, struct own_node *);
 void member_clear_node(struct own_node *);
 
@@ -33,7 +33,7 @@ void member_clear_node(struct own_node *);
 bool member_become(struct local_agent *, struct control_request *,
     struct own_node *);
 
-/* Clears all three, and returns the exit status. */
+/* Clears the agent, the request and the node, and returns the exit status. */
 int member_finish(struct local_agent *, struct control_request *,
     struct own_node *, bool ok);
 

@@ -19,7 +19,7 @@ struct rename {
 	struct local_agent	 agent;
 	struct own_node		 old;
 	const char		*name;
-	char			*accessor;	/* of a server's node token */
+	char			*accessor;	/* a server's node token ID */
 };
 
 /* ---- a server's token ---- */
@@ -101,7 +101,7 @@ put_token(struct jw *jw, const struct rename *r, const struct json *token,
 	jw_end_obj(jw);
 }
 
-/* Makes it the token of owner.  It is also valid for the other name, if any. */
+/* Assigns the token to the node `owner`, and lets it cover `also` if set. */
 static bool
 assign_token(struct rename *r, const char *owner, const char *also)
 {

@@ -19,9 +19,9 @@ struct service_file {
 	struct local_agent	*agent;
 	char			*path;
 	char			*previous;	/* the file's text, or NULL */
-	struct json		*tree;		/* of that text, or NULL */
-	char			*mesh_path;	/* it sets connect.proxyd */
-	char			*node;		/* escaped for a path */
+	struct json		*tree;		/* that text parsed, or NULL */
+	char			*mesh_path;	/* file with connect.proxyd */
+	char			*node;	/* the node's name, URL-escaped */
 	bool			 mesh_created;
 };
 

@@ -36,7 +36,8 @@ struct diagnosis {
 	char		*sidecar;	/* the ID of the one that has it */
 	struct strs	 others;	/* the source's other upstreams */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
-	bool		 transparent;	/* one on this node is */
+	/* The source has a transparent sidecar on this node. */
+	bool		 transparent;
 	bool		 has_upstream;	/* to the destination */
 	bool		 sees_none;	/* the token sees no instance */
 	bool		 not_listening;	/* on the upstream's address */

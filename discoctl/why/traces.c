@@ -14,7 +14,7 @@
 #define LINES_MAX	3
 #define CHECK_PREFIX	"service:"	/* of the default ID of a check */
 
-/* An ID is only known to belong to a service if it is the default one. */
+/* An ID can be matched to a service only if it is the service's default ID. */
 static bool
 is_about(const struct refused_write *w, const struct why_name *name)
 {

@@ -13,7 +13,7 @@
 
 struct comparison {
 	const struct config	*running, *next;
-	char			*state, *kept;	/* files of the agent, or NULL */
+	char			*state, *kept;	/* the agent's files, or NULL */
 	config_change_fn	*fn;
 	void			*arg;
 };

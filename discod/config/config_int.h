@@ -65,7 +65,7 @@ struct value {
 					   one has replaced; or NULL */
 	char		*str;		/* T_STR */
 	char		*file;		/* KF_SECRET: holds str; or NULL */
-	char		*empty_variable; /* its name, if str is from one */
+	char		*empty_variable; /* the empty variable that set str */
 	int64_t		 num;		/* T_INT, T_UINT, T_PORT, T_DUR: ns */
 	double		 real;		/* T_FLOAT */
 	bool		 truth;		/* T_BOOL */
@@ -214,7 +214,7 @@ struct flags {
 	bool		 dev;
 	bool		 as_consul;
 	bool		 environment;	/* -config-env */
-	bool		 validate;	/* -validate */
+	bool		 validate;
 	bool		 service;	/* started by the host */
 	enum syntax	 syntax;	/* -config-format */
 	struct strs	 sources;	/* files and directories, in order */
@@ -283,7 +283,7 @@ struct config_env {
 	bool			 dev;
 	bool			 as_consul;
 	bool			 enrolls;	/* -secure or -ticket */
-	bool			 validate;	/* -validate */
+	bool			 validate;
 	struct iface_vec	 ifaces;
 	const struct config	*running;		/* reload, or NULL */
 };

@@ -19,7 +19,7 @@ struct expansion {
 	const char	*file;
 	struct strmap	*empty;
 	struct problems	*problems;
-	char		*name;		/* of the last variable */
+	char		*name;		/* the name of the last variable */
 	size_t		 added;		/* bytes of values so far */
 };
 

@@ -20,7 +20,7 @@
 #define CHANGES_MAX		8192
 #define CHANGE_BYTES_MAX	(64u << 20)
 
-#define SYNCED_MS		3000	/* for servers that do respond */
+#define SYNCED_MS		3000	/* the longest wait for a sync */
 
 struct changes {
 	struct agent_change	*writing;	/* or NULL */
@@ -31,8 +31,8 @@ struct changes {
 /* A caller that waits for the disk, and then for the servers. */
 struct write_wait {
 	struct agent_wait	 base;
-	struct agent_change	*change;	/* NULL: it has been applied */
-	char			*owner;		/* of the items; NULL: all */
+	struct agent_change	*change;	/* NULL once it is applied */
+	char			*owner;		/* NULL awaits all owners. */
 };
 
 struct agent_change {
@@ -87,7 +87,7 @@ write_answer(void *arg, uint64_t now)
 	answer_empty(&r);
 }
 
-/* A change is still made if its caller has gone. */
+/* A change is still applied if its caller has disconnected. */
 static void
 write_clear(void *arg)
 {

@@ -9,7 +9,7 @@
 struct api_change {
 	/* Obeys agent->staging.  Returns 0, or -1 with the error set. */
 	int		(*run)(struct api_request *);
-	const char	*failure;	/* starts the error of a failed write */
+	const char	*failure;	/* prefix of a failed write's error */
 };
 
 void api_changes_init(struct agent_api *);
@@ -17,8 +17,8 @@ void api_changes_free(struct agent_api *);
 /* Stores and then applies a request.  Returns like a handler. */
 int api_change(struct api_request *, const struct api_change *);
 /*
- * After a write has been applied, this responds once the servers have it, or
- * after three seconds.  It passes on an rc of -1 and does nothing else.
+ * Call this after a write has been applied. It responds once the servers have
+ * the write, or after three seconds. If rc is -1, it only returns -1.
  */
 int api_answer_when_synced(struct api_request *, int rc);
 

@@ -17,7 +17,7 @@
 struct runs_wait {
 	struct agent_wait	 base;
 	char			*id;
-	uint64_t		 gen;	/* runs_gen when checkd was asked */
+	uint64_t		 gen;	/* runs_gen at the request to checkd */
 };
 
 static int

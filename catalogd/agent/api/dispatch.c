@@ -11,7 +11,7 @@
 #include "common/types/connect.h"
 #include "common/types/errors.h"
 
-#define ASKING_MS	100	/* between two looks at an unresolved token */
+#define ASKING_MS	100	/* poll interval for an unresolved token */
 
 static const struct handler {
 	struct schema	*request;
@@ -53,7 +53,7 @@ agent_api_free(struct agent_api *api)
 	free(api);
 }
 
-/* 0: answered, or to be answered later; -1: the error. */
+/* Returns 0 if the call has its response or will get one, or -1 on error. */
 static int
 handle(struct api_request *r, const struct handler *h, const uint8_t *p,
     size_t len)
@@ -78,7 +78,7 @@ handle(struct api_request *r, const struct handler *h, const uint8_t *p,
 	return rc;
 }
 
-/* The token's accessor, or what he is on this host.  The caller frees it. */
+/* Returns the token's accessor, else the user, or NULL. The caller frees it. */
 static char *
 who_asks(const struct agent_caller *c)
 {
@@ -121,7 +121,7 @@ agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
 	return r.wait;
 }
 
-/* Answers, unless it is not known yet what the caller may do by now. */
+/* Responds, or returns false if the caller's token is still being resolved. */
 static bool
 finish(struct agent_wait *w, uint64_t now)
 {
@@ -162,7 +162,7 @@ agent_api_run(struct agent_api *api, uint64_t now)
 	if (defaults < next)
 		next = defaults;
 again:
-	/* An answer may lead to another being cancelled: start over. */
+	/* A response can cancel another wait, so start over. */
 	TAILQ_FOREACH(w, &api->waits, entry)
 		if ((w->kind->over != NULL ? w->kind->over(w, now) :
 		    now >= w->until) && finish(w, now))

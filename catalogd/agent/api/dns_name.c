@@ -9,7 +9,7 @@
 
 struct verdict_wait {
 	struct agent_wait	 base;
-	uint32_t		 id;	/* of the message to dnsd */
+	uint32_t		 id;	/* the ID of the message to dnsd */
 };
 
 static int

@@ -99,7 +99,7 @@ on_agent_event_fire(struct api_request *r)
 struct list_wait {
 	struct agent_wait	 base;
 	struct agent_event_list	 list;
-	uint64_t		 gen;	/* of the events, when last compared */
+	uint64_t		 gen;	/* the events' last seen generation */
 };
 
 /*

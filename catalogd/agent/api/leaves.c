@@ -26,7 +26,7 @@
 #define TAKEOVER_MS	500	/* until a cancelled renewal is noticed */
 #define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
 #define KEPT_MAX	256	/* besides one for each service */
-#define IDLE_MS		60000	/* without a request, after which it goes first */
+#define IDLE_MS		60000	/* A leaf unused this long is evicted first. */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
 
 static const struct query_pace watch_pace = { 1000, 2000, 10000, false };
@@ -37,7 +37,7 @@ struct leaf {
 	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
 	uint64_t		 renew_ms, used_ms;
-	struct limit_share	 share;		/* during leaf_make_room() */
+	struct limit_share	 share;		/* used by leaf_make_room() */
 	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
 
@@ -48,7 +48,7 @@ struct leaf_wait {
 	struct leaf_request	 leaf;
 	char			*key;
 	char			*root;		/* from root_name() */
-	uint64_t		 gen;		/* of the leaves, as seen */
+	uint64_t		 gen;		/* leaves.gen when last seen */
 	uint64_t		 asked_ms, end_ms;
 	bool			 coalesced;	/* another call renews it */
 	char			*error;		/* of that call, or NULL */
@@ -195,9 +195,9 @@ leaf_touch(struct agent_api *api, struct leaf *l, uint64_t now)
 }
 
 /*
- * Makes room for one more certificate.  Those that a request waits on neither
- * count nor go, because the request would have them signed again at once.  The
- * limits on requests bound their number.
+ * Evicts certificates to make room for one more. Those that a request waits on
+ * are neither counted nor evicted, because the request would have them signed
+ * again at once. The limits on requests bound their number.
  */
 static void
 leaf_make_room(struct agent_api *api, uint64_t now)

@@ -248,7 +248,7 @@ on_agent_health(struct api_request *r)
 	return 0;
 }
 
-/* A call of Agent.Service that waits for another hash. */
+/* A call of Agent.Service that waits for the service's hash to change. */
 struct hash_wait {
 	struct agent_wait	 base;
 	char			*id, *hash;

@@ -48,7 +48,7 @@ api_judge_again(struct agent_wait *w, const struct api_request *r)
 	w->secret = xstrdup(str_or(r->caller->secret, ""));
 }
 
-/* agent_api_run() holds the rights until it is answered. */
+/* The request borrows the ACL, to which agent_api_run() holds a reference. */
 void
 api_resume(struct agent_wait *w, uint64_t now, struct api_request *r)
 {

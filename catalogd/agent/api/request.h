@@ -1,5 +1,5 @@
 /*
- * A call of a method Agent.*, and its wait if it gets its response later.
+ * A call of an Agent.* method, and the state of one whose response is deferred.
  */
 #ifndef CATALOGD_AGENT_API_REQUEST_H
 #define CATALOGD_AGENT_API_REQUEST_H
@@ -26,17 +26,18 @@ struct agent_wait {
 	uint64_t		 until;
 	call_fn			*fn;
 	void			*arg;
-	void			*call;		/* to a server; ends with it */
-	const struct acl	*acl;		/* the caller's; held */
+	void			*call;		/* an RPC, cancelled with it */
+	const struct acl	*acl;		/* the caller's, referenced */
 	char			*secret;
-	bool			 reads;		/* is authorized again */
+	bool			 reads;		/* Authorize it again later. */
 	bool			 asking;	/* its token is unresolved */
 };
 
 /* A method's own struct for a wait begins with a struct agent_wait. */
 struct wait_kind {
 	size_t	 size;
-	bool	(*over)(void *wait, uint64_t now);	/* NULL: at `until` */
+	/* If this is NULL, the wait lasts until `until`. */
+	bool	(*over)(void *wait, uint64_t now);
 	void	(*answer)(void *wait, uint64_t now);	/* calls api_resume() */
 	void	(*clear)(void *wait);			/* may be NULL */
 };

@@ -74,7 +74,7 @@ bool ca_is_strange(const struct server *, const struct ca_now *);
 void ca_adopt(struct server *, const struct ca_now *);
 /* Has a host no certificate of the active root yet? */
 bool ca_is_awaited(const struct server *, const struct ca_now *);
-/* Sets or clears the condition about live hosts that have none. */
+/* Sets or clears the condition about live hosts without such a certificate. */
 void ca_report_outdated(const struct server *, const struct ca_now *);
 
 #endif

@@ -16,7 +16,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 
-/* The datacenter's first leader replaces it with one that it renews. */
+/* A new datacenter's first intermediate lasts until its leader replaces it. */
 #define FIRST_INTERMEDIATE_S	(30 * 24 * 3600ll)
 
 uint64_t

@@ -314,7 +314,7 @@ ca_put_chain(struct wbuf *w, const struct ca_now *ca)
 			ca_put_pem(w, others->item[i]);
 }
 
-/* Returns true if a leaf of today expires before an old root is removed. */
+/* Returns true if a leaf issued now expires before an old root is removed. */
 static bool
 old_root_outlives_leaf(const struct ca_now *ca)
 {

@@ -513,7 +513,7 @@ look_at_member(struct server *srv, struct replica_server *s, size_t n,
 		change(srv, s, n, &s[i], "address updated");
 		return;
 	}
-	/* The same node with a new disk cannot answer as the old server. */
+	/* A node with a new disk cannot respond as the old server. */
 	if (s[i].heard_ms != 0 && now - s[i].heard_ms < ASK_MEMBER_MS / 2)
 		return;
 	if (id->told_ms > s[i].heard_ms && id->is.raft_id != s[i].id)
@@ -569,7 +569,7 @@ membership_stores(const struct server *srv, const struct replica_server *s)
 
 	if (s->self)
 		return replica_can_store(srv->replica);
-	/* An election gives a peer no more time for the older entries. */
+	/* A peer must have the entries committed before this term. */
 	if (s->match < srv->membership->leader_commit)
 		return false;
 	/* Servers before 0.7 report no bad disk, so check their log too. */

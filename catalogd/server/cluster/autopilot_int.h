@@ -45,7 +45,7 @@ struct health {
 	bool		 healthy;
 	int64_t		 since_ns;	/* wall clock */
 	uint64_t	 since_ms, dead_ms;	/* dead_ms 0: alive */
-	/* This is the index that the peer must store next, and since when. */
+	/* The peer must store the index goal next. It was set at goal_ms. */
 	uint64_t	 goal, goal_ms;
 };
 
@@ -67,7 +67,7 @@ struct membership {
 	void			(*restore)(void *);
 	void			*restore_arg;
 	uint64_t		 warned_ms;
-	uint64_t		 deferred_ms;	/* a change was last postponed */
+	uint64_t		 deferred_ms;	/* time of the last deferral */
 	/* The last logged reason why a read replica still votes, and its time. */
 	const char		*vote_reason;
 	uint64_t		 vote_reason_ms;
@@ -78,7 +78,7 @@ struct membership {
 	struct ev_timer		*restart;	/* ends a recovery, or NULL */
 	/* the last term in which this server was the leader, and its start */
 	uint64_t		 leader_term, leader_ms;
-	uint64_t		 leader_commit;	/* the commit index then */
+	uint64_t		 leader_commit;	/* commit index at that start */
 	bool			 leave_confirmed;
 };
 
@@ -90,8 +90,8 @@ void membership_ask(struct server *, const struct member *, uint64_t again_ms);
 bool membership_is_silent(const struct server *, const struct replica_server *);
 /*
  * Returns true if the servers that respond and store entries are a majority of
- * the voters in this configuration.  It takes effect before it is committed, so
- * any other could neither be committed nor be taken back.
+ * the voters in this configuration. A configuration takes effect before it is
+ * committed, so one without such a majority could not be committed or undone.
  */
 bool membership_can_commit(const struct server *, const struct replica_server *,
     size_t n);

@@ -89,7 +89,7 @@ struct server_call {
 
 	/* Large results; see result.c. */
 	bool			 slow;		/* it uses QUEUE_SLOW */
-	bool			 crowded;	/* it has lacked memory */
+	bool			 crowded;	/* It once lacked memory. */
 	uint64_t		 request_hash;	/* 0 unless it can join a worker */
 	struct shared		*result;	/* a reference to send, or NULL */
 

@@ -24,7 +24,7 @@
 #define LOOP_ROWS	4096
 #define LOOP_BYTES	(2u << 20)
 #define LOOP_FILTER_NS	(20 * NS_PER_MS)
-/* Besides, it may copy from a cached list of up to this size. */
+/* In addition, a read may copy from a cached list of up to this size. */
 #define COPIED_ROWS	32768
 #define COPIED_BYTES	(16u << 20)
 
@@ -34,18 +34,18 @@
 
 /* A result that is being built. */
 struct build {
-	struct server_call	*call;		/* only valid at the start */
+	struct server_call	*call;	/* valid only when the build starts */
 	struct query_meta	 meta;
 	struct result_basis	 basis;
 	size_t			 room;		/* from room_left() */
 	uint64_t		 request;	/* share_request_hash(), or 0 */
-	uint64_t		 delta_base;	/* the worker's; see reply.h */
+	uint64_t		 delta_base;	/* from the worker; reply.h */
 };
 
 struct results {
 	struct result_worker	*worker;	/* or NULL */
-	struct build		 build;		/* the worker's */
-	/* The hashes of requests for which the loop need not try. */
+	struct build		 build;	/* what the worker is building */
+	/* These are hashes of requests that are too large for the loop. */
 	uint64_t		 large[LARGE_SLOTS];
 };
 
@@ -295,7 +295,7 @@ build(struct build *b, struct reply *r)
 	if (c->how->depends != NULL && c->how->failover == NULL)
 		b->request = share_request_hash(c);
 	if (c->slow && c->crowded && b->room < room_result_max(c->srv)) {
-		/* Another attempt would exceed the room again. */
+		/* Another attempt would exceed the memory limit again. */
 		r->body.err = true;
 	} else if (c->slow) {
 		if (start_worker(b, r))

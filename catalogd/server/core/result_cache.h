@@ -27,7 +27,6 @@ struct result_basis {
 
 void share_init(struct server *);
 void share_free(struct server *);
-/* Empties the cache. */
 void share_clear(struct server *);
 
 /* Returns the basis of a result that is built from the current state. */

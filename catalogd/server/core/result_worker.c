@@ -18,13 +18,13 @@
 #include "common/base/util.h"
 #include "common/net/ev.h"
 
-#define TURN_BYTES	(256 << 10)	/* of the pipe, and of one read */
+#define TURN_BYTES	(256 << 10)	/* size of the pipe and of one read */
 
 enum part { PART_HEAD, PART_ERROR, PART_ROWS, PART_DELTA, PART_BODY, PARTS };
 
 struct head {
 	size_t		size[PARTS];
-	uint64_t	applied;	/* of the rows */
+	uint64_t	applied;	/* the rows' applied index */
 	bool		body_too_long, delta_too_long, failover, value;
 };
 
@@ -33,12 +33,12 @@ struct result_worker {
 	const struct result_worker_ops	*ops;
 	void				*arg;
 	pid_t				 pid;
-	int				 fd;	/* -1 once it is closed */
+	int				 fd;	/* the pipe; -1 once closed */
 	struct ev_io			*io;
-	struct worker			*watch;	/* set after that */
+	struct worker			*watch;	/* watches for its exit */
 	struct head			 head;
 	void				*data[PARTS];
-	size_t				 part, at;	/* the next byte */
+	size_t				 part, at;	/* next byte to read */
 };
 
 /* ---- the worker ---- */
@@ -182,7 +182,7 @@ result_worker_start(struct ev *ev, struct reply *r,
 
 	if (pipe2(fds, O_CLOEXEC) == -1)
 		return NULL;
-	/* A smaller pipe only needs more turns. */
+	/* If this fails, the transfer only takes more turns. */
 	(void)fcntl(fds[0], F_SETPIPE_SZ, TURN_BYTES);
 	if ((pid = fork_alone(&fds[1], 1)) == 0)
 		_exit(send_reply(fds[1], r, ops->build(r, arg)) == -1);

@@ -75,7 +75,7 @@ add_replication(const struct gossip *g, struct secure_state *state)
 	strs_copy(&state->join_wan, &g->conf->secure.join_wan);
 }
 
-/* Fills in the cluster that the host joins.  Returns -1 with a line in err. */
+/* Fills in the cluster that the host joins. Returns 0, or -1 with err set. */
 static int
 add_cluster(struct gossip_call *c, char *err, size_t errlen)
 {

@@ -318,7 +318,7 @@ health_checks_in_state_read(struct server *srv, const void *arg,
 struct dump_arg {
 	struct indexed_node_dump	 a;	/* must be the first member */
 	const struct server		*srv;
-	const struct summary_page	*page;	/* NULL: all rows */
+	const struct summary_page	*page;	/* NULL selects all rows. */
 };
 
 static bool

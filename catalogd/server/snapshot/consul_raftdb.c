@@ -21,8 +21,8 @@
 enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
 #define TYPES		128
-#define TEXT_MAX	128	/* of a server's ID or address */
-#define IDS_MAX		1024	/* servers that a summary remembers */
+#define TEXT_MAX	128	/* the length of a server's ID or address */
+#define IDS_MAX		1024	/* the most server IDs in a summary */
 
 /* Servers that verify their log write this type, with these Extensions. */
 #define CHECKPOINT	41

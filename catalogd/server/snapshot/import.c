@@ -410,7 +410,6 @@ origin_read(struct origin *o, bool sandbox)
 void
 origin_summarize(struct origin *o, struct consul_summary *sum)
 {
-	/* An agent that must have its sandbox fails to start without it. */
 	o->summary_only = true;
 	origin_read(o, false);
 	schema_copy(&consul_summary_schema, sum, &o->summary);
