@@ -286,6 +286,15 @@ assign_all(struct store *s, uint64_t index, struct changes *ch)
 			(void)obtain_row(s, index, e->name);
 }
 
+/* The cluster of a backup may have assigned more addresses after saving it. */
+static void
+skip_gap(struct virtual_table *table)
+{
+	if (table->counter > 0)
+		table->counter = (table->counter + VIRTUAL_GAP) %
+		    VIRTUAL_OFFSET_MAX;
+}
+
 void
 store_entry_virtual(struct wbuf *w)
 {
@@ -301,9 +310,7 @@ apply_virtual(struct store *s, uint64_t index, const uint8_t *body, size_t len,
 	if (len > 0 || store_virtual_enabled(s))
 		return len == 0;
 	s->level.virtual_addresses = true;
-	if (s->virtuals.counter > 0)
-		s->virtuals.counter = (s->virtuals.counter + VIRTUAL_GAP) %
-		    VIRTUAL_OFFSET_MAX;
+	skip_gap(&s->virtuals);
 	assign_all(s, index, ch);
 	return true;
 }
@@ -330,7 +337,10 @@ store_virtual_carry_over(struct store *restored, const struct store *running)
 	RB_FOREACH(row, virtual_offsets, &offsets)
 		(void)virtual_insert(restored, row->service, row->offset,
 		    row->create_index);
-	if (restored->virtuals.counter < running->virtuals.counter)
+	/* A higher counter shows that the backup is of another cluster. */
+	if (restored->virtuals.counter > running->virtuals.counter)
+		skip_gap(&restored->virtuals);
+	else
 		restored->virtuals.counter = running->virtuals.counter;
 	assign_all(restored, restored->applied, &ch);
 	changes_clear(&ch);

@@ -164,6 +164,32 @@ START_TEST(the_rows_of_services_that_left_are_bounded)
 }
 END_TEST
 
+START_TEST(a_new_cluster_skips_what_was_assigned_after_the_backup)
+{
+	struct fixture	lost, f;
+	struct wbuf	backup;
+
+	setup(&lost);
+	enable(&lost);
+	put_proxy(&lost, "1", "web");
+	put_proxy(&lost, "2", "db");
+	wb_init(&backup, 0);
+	store_dump(lost.s, &backup);
+	put_proxy(&lost, "3", "cache");
+	ck_assert_str_eq(address_of(&lost, "cache"), "240.0.0.3");
+	setup(&f);
+	f.index = lost.index;
+	enable(&f);
+	restore(&f, &backup);
+	put_proxy(&f, "3", "queue");
+	ck_assert_str_eq(address_of(&f, "db"), "240.0.0.2");
+	ck_assert_str_eq(address_of(&f, "queue"), "240.0.16.3");
+	wb_free(&backup);
+	teardown(&lost);
+	teardown(&f);
+}
+END_TEST
+
 /* ---- Consul's records ---- */
 
 static void
@@ -252,4 +278,5 @@ END_TEST
 UNIT_MAIN("catalogd_virtual",
     a_service_keeps_its_address_and_no_other_gets_it,
     the_rows_of_services_that_left_are_bounded,
+    a_new_cluster_skips_what_was_assigned_after_the_backup,
     the_addresses_come_from_consul_and_go_back)
