@@ -42,6 +42,7 @@
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/takeover/fence.h"
+#include "common/takeover/unused_virtual.h"
 #include "discoctl/cmd/snapshot_consul.h"
 
 #define TERM	1
@@ -95,7 +96,7 @@ find_id(struct work *w)
 	return w->id[0] != '\0' ? 0 : -1;
 }
 
-/* The catalog, which comes first in a state, has each of them as a service. */
+/* The catalog has each of them as a service.  Other records can precede it. */
 static void
 find_servers(struct work *w, const uint8_t *state, size_t len)
 {
@@ -106,7 +107,11 @@ find_servers(struct work *w, const uint8_t *state, size_t len)
 
 	rb_init(&r, state, len);
 	mp_skip(&r);			/* the header */
-	while (rb_ok(&r) && r.n > 0 && rb_u8(&r) == REGISTRATION) {
+	while (rb_ok(&r) && r.n > 0) {
+		if (rb_u8(&r) != REGISTRATION) {
+			mp_skip(&r);
+			continue;
+		}
 		if (schema_decode(&register_request_schema, &r, &q) == -1)
 			return;
 		if (q.service != NULL && !str_empty(q.id) &&
@@ -376,6 +381,7 @@ consul_dir_make(const char *dir, const struct archive_meta *m,
 {
 	struct work	 w = { .dir = dir, .address = address,
 			     .follow = follow, .lock = -1 };
+	struct wbuf	 reduced;
 	char		 why[256];
 	const char	*refusal;
 	int		 rc = -1;
@@ -389,6 +395,12 @@ consul_dir_make(const char *dir, const struct archive_meta *m,
 		return failed(dir);
 	xasprintf(&w.raft, "%s/raft", dir);
 	xasprintf(&w.made, "%s/raft.new.%ld", dir, (long)getpid());
+	wb_init(&reduced, 0);
+	if (drop_unused_virtual(state, len, &reduced)) {
+		state = reduced.p;
+		len = reduced.len;
+		puts("Left out the virtual addresses, which no sidecar uses.");
+	}
 	find_servers(&w, state, len);
 	if (find_id(&w) == 0 && find_address(&w) == 0 && in_use(&w) == 0 &&
 	    lock_fenced(&w) == 0 && make_files(&w, m, state, len) == 0 &&
@@ -397,6 +409,7 @@ consul_dir_make(const char *dir, const struct archive_meta *m,
 		    (unsigned long long)m->index, w.id, w.address);
 		rc = 0;
 	}
+	wb_free(&reduced);
 	strmap_clear(&w.servers);
 	if (w.lock != -1)
 		close(w.lock);
