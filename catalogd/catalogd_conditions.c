@@ -305,8 +305,12 @@ check_exposed(const struct catalogd *c)
 	RB_FOREACH(s, local_services, &c->agent->services)
 		if (!s->deleted && agent_exposed_is_inactive(s))
 			condition_set(CONDITION_EXPOSE_INACTIVE, s->svc.id,
+			    s->exposes_nothing ?
 			    "It was registered before this agent could serve "
-			    "them.");
+			    "them." :
+			    "They are in service-defaults or proxy-defaults. An "
+			    "administrator must write that entry again, once all "
+			    "servers run disco 0.7.");
 }
 
 static void

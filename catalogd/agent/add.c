@@ -226,6 +226,8 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
     enum agent_source source, bool exposes_nothing)
 {
 	struct local_service	*s = agent_service_any(a, svc->id);
+	const bool		 was_inactive = s != NULL &&
+				    agent_exposed_is_inactive(s);
 
 	if (s == NULL) {
 		s = xcalloc(1, sizeof(*s));
@@ -242,7 +244,7 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
 		s->source = source;
 		agent_defaults_keep(a, s, svc);
 		if (s->deleted || !str_equal(s->token, token) ||
-		    agent_exposed_is_inactive(s) ||
+		    was_inactive || agent_exposed_is_inactive(s) ||
 		    !schema_equal(&node_service_schema, &s->svc, svc)) {
 			s->exposes_nothing = exposes_nothing;
 			agent_service_replace(a, s, svc);

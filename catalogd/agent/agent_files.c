@@ -306,7 +306,8 @@ agent_files_stage_service(struct agent_files *f, const char *id,
 		p.token = s->token;
 		p.service = s->svc;	/* borrowed */
 		p.sidecar = s->svc.sidecar;
-		p.may_expose = str_equal(s->svc.kind, "connect-proxy");
+		p.may_expose = !s->exposes_nothing &&
+		    str_equal(s->svc.kind, "connect-proxy");
 		if (s->defaults != NULL)
 			p.service.proxy = s->defaults->own;
 	}

@@ -6,6 +6,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/defaults.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
 #include "common/model/weight.h"
@@ -97,6 +98,7 @@ agent_defaults_set(struct agent *a, struct local_service *s,
 	struct local_defaults	 d = { .central = *response };
 	struct node_service	 merged;
 	struct owner_name	 o;
+	const bool		 was_inactive = agent_exposed_is_inactive(s);
 
 	schema_copy(&proxy_config_schema, &d.own,
 	    s->defaults != NULL ? &s->defaults->own : &s->svc.proxy);
@@ -112,7 +114,8 @@ agent_defaults_set(struct agent *a, struct local_service *s,
 	*s->defaults = d;
 	limit_add(a->service_limit, agent_account(&o, s->owner), NULL,
 	    weight_of_response(response));
-	if (schema_equal(&node_service_schema, &merged, &s->svc))
+	if (was_inactive == agent_exposed_is_inactive(s) &&
+	    schema_equal(&node_service_schema, &merged, &s->svc))
 		schema_clear(&node_service_schema, &merged);
 	else {
 		agent_service_replace(a, s, &merged);

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "catalogd/agent/expose_checks.h"
+#include "catalogd/agent/exposed.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/agent/touch.h"
 #include "catalogd/ports/ports.h"
@@ -191,8 +192,9 @@ destination_of(struct agent *a, const struct local_service *s)
 	const struct proxy_config	*proxy = &s->svc.proxy;
 	const struct local_service	*found;
 
-	if (s->deleted || agent_service_withheld(s) || s->exposes_nothing ||
-	    !proxy->expose.checks || !str_equal(s->svc.kind, "connect-proxy"))
+	if (s->deleted || agent_service_withheld(s) ||
+	    !agent_exposed_settings(s)->checks ||
+	    !str_equal(s->svc.kind, "connect-proxy"))
 		return NULL;
 	a->exposes_checks = true;
 	found = agent_service_find(a, str_or(proxy->destination_service_id, ""));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/defaults.h"
 #include "catalogd/agent/exposed.h"
 #include "common/codec/msgpack.h"
 
@@ -21,10 +22,22 @@ open_list(const struct bytes *list, struct rbuf *elements)
 	return n;
 }
 
+const struct expose *
+agent_exposed_settings(const struct local_service *s)
+{
+	static const struct expose none;
+
+	if (s->exposes_nothing)
+		return &none;
+	if (s->defaults != NULL && !s->defaults->central.expose_active)
+		return &s->defaults->own.expose;
+	return &s->svc.proxy.expose;
+}
+
 void
 agent_exposed_view(const struct local_service *s, struct node_service *view)
 {
-	const struct bytes	*listed = &s->svc.proxy.expose.paths;
+	const struct bytes	*listed = &agent_exposed_settings(s)->paths;
 	struct rbuf		 first, second;
 	struct wbuf		 w;
 
@@ -44,10 +57,13 @@ agent_exposed_view(const struct local_service *s, struct node_service *view)
 bool
 agent_exposed_is_inactive(const struct local_service *s)
 {
-	struct rbuf elements;
+	const struct expose	*all = &s->svc.proxy.expose;
+	const struct expose	*active = agent_exposed_settings(s);
+	struct rbuf		 elements;
 
-	return s->exposes_nothing && (s->svc.proxy.expose.checks ||
-	    open_list(&s->svc.proxy.expose.paths, &elements) > 0);
+	return (all->checks && !active->checks) ||
+	    open_list(&all->paths, &elements) >
+	    open_list(&active->paths, &elements);
 }
 
 /* The target is a URL, or "HOST:PORT/SERVICE" for gRPC. */

@@ -1,14 +1,17 @@
 /*
  * The exposed paths that are in effect for a proxy.  They can differ from those
- * of its registration in two ways.  A registration that was stored before disco
- * served such paths exposes nothing, and the agent adds a path for each exposed
- * check (expose_checks.h).
+ * of its registration in three ways.  A registration that was stored before disco
+ * served such paths exposes nothing.  Central defaults count only if the servers
+ * mark them as active.  The agent adds a path for each exposed check
+ * (expose_checks.h).
  */
 #ifndef CATALOGD_AGENT_EXPOSED_H
 #define CATALOGD_AGENT_EXPOSED_H
 
 #include "catalogd/agent/agent.h"
 
+/* Returns the borrowed settings that are in effect. */
+const struct expose *agent_exposed_settings(const struct local_service *);
 /*
  * Fills in the service with those paths.  The caller frees only
  * view->proxy.expose.paths.p, and the rest is borrowed.

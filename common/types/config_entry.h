@@ -17,9 +17,11 @@
 	F(T, BOOL, , parsed_from_check, "ParsedFromCheck", S_OMIT, NULL)
 SCHEMA_DECLARE(entry_path, ENTRY_PATH)
 
+/* The leader sets DiscoActive if disco's proxies may act on the others. */
 #define ENTRY_EXPOSE(F, T)						\
 	F(T, BOOL, , checks, "Checks", S_OMIT, NULL)			\
-	F(T, LIST, entry_path, paths, "Paths", S_OMIT, NULL)
+	F(T, LIST, entry_path, paths, "Paths", S_OMIT, NULL)		\
+	F(T, BOOL, , active, "DiscoActive", S_OPT|S_NOJSON, NULL)
 SCHEMA_DECLARE(entry_expose, ENTRY_EXPOSE)
 
 #define ENTRY_LIMITS(F, T)						\

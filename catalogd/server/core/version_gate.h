@@ -28,6 +28,7 @@ struct wbuf;
 #define CA_MINOR	4
 #define CONFIG_MINOR	5	/* configuration entries and intentions */
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
+#define EXPOSE_MINOR	7	/* the mark of an active Expose in an entry */
 #define HISTORY_MINOR	4
 #define JOIN_CA_MINOR	6	/* ConnectCA.JoinPrimary */
 #define LEVEL_MINOR	6	/* the feature level itself */

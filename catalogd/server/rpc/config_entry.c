@@ -8,6 +8,7 @@
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/json.h"
@@ -265,6 +266,22 @@ has_cas(const struct config_write *q)
 	return strstr(str_or(q->op, ""), "-cas") != NULL;
 }
 
+/*
+ * No agent can refuse an entry, and its paths get the permissions of a sidecar's
+ * own registration.  One service's token could thus reach another's ports.
+ */
+static bool
+may_expose(const struct server *srv, const struct acl *acl,
+    const struct config_entry *e)
+{
+	if (!level_reached(srv, EXPOSE_MINOR, NULL))
+		return false;
+	if (e->expose.paths.n == 0)
+		return e->expose.checks;
+	return acl == NULL || config_is(e, KIND_PROXY_DEFAULTS) ||
+	    acl_writes_all(acl, ACL_SERVICE);
+}
+
 static void
 config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
     struct reply *r)
@@ -280,6 +297,7 @@ config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
 			    LOG_L_WARN, "config entry %s/%s: %s", e.kind,
 			    e.name, warning);
 		free(warning);
+		e.expose.active = may_expose(srv, r->acl, &e);
 		store_entry_config(entry, has_cas(req) ? "upsert-cas" :
 		    "upsert", &e);
 	}

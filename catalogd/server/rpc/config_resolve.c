@@ -35,6 +35,7 @@ SCHEMA_DEFINE(upstream_settings, UPSTREAM_SETTINGS)
 	F(T, ANY, , by_name, "UpstreamConfigs", 0, NULL)		\
 	F(T, ANY, , by_id, "UpstreamIDConfigs", 0, NULL)		\
 	OF_PROXY(F, T)							\
+	F(T, BOOL, , expose_active, "DiscoExposeActive", S_OPT, NULL)	\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(resolved, RESOLVED)
 SCHEMA_DEFINE(resolved, RESOLVED)
@@ -266,6 +267,22 @@ put_config(const struct bytes *global, const char *protocol, struct wbuf *w)
 	wb_free(&pairs);
 }
 
+/* The result is active if every entry that contributes to it is. */
+static void
+merge_expose(const struct entry_expose *global,
+    const struct entry_expose *service, struct resolved *a)
+{
+	const struct entry_expose *checks = service->checks ? service : global;
+	const struct entry_expose *paths = service->paths.n > 0 ? service :
+	    global;
+
+	a->expose.checks = checks->checks;
+	a->expose.paths = paths->paths;
+	a->expose_active = (checks->checks || paths->paths.n > 0) &&
+	    (!checks->checks || checks->active) &&
+	    (paths->paths.n == 0 || paths->active);
+}
+
 /* The result borrows from the entries. */
 static void
 merge_proxy(const struct config_entry *global,
@@ -274,9 +291,7 @@ merge_proxy(const struct config_entry *global,
 	a->mode = (char *)str_or(service->mode, global->mode);
 	a->gateway.mode = (char *)str_or(service->gateway.mode,
 	    global->gateway.mode);
-	a->expose.checks = service->expose.checks || global->expose.checks;
-	a->expose.paths = service->expose.paths.n > 0 ? service->expose.paths :
-	    global->expose.paths;
+	merge_expose(&global->expose, &service->expose, a);
 	a->transparent = global->transparent;
 	if (service->transparent.outbound_listener_port != 0)
 		a->transparent.outbound_listener_port =
