@@ -351,6 +351,21 @@ is_extended(const struct found *f)
 }
 
 /*
+ * Returns true if the entry is used without waiting for silent servers.  They
+ * may respond in a moment, so a token that only acl.down_policy would deny, or
+ * would allow for the first time, waits until its lookup has failed.
+ */
+static bool
+serves_in_silence(const struct found *f)
+{
+	const char	*policy = str_or(f->rights->conf.down_policy, "");
+
+	if (f->down)
+		return strcmp(policy, "allow") == 0;
+	return f->why != NULL || (f->acl != NULL && strcmp(policy, "deny") != 0);
+}
+
+/*
  * By what servers said.  With async-cache what was true goes on until there is
  * news, without a wait.
  */
@@ -370,14 +385,11 @@ find_by_asking(struct found *f, const char *secret, const struct acl **acl,
 		set_not_found(f);
 	if (known && ev_now(r->ev) < f->until_ms)
 		return tell(f, acl, why);
-	/* Callers that do not wait could start any number of lookups. */
-	if (f->ask == NULL && (!r->silent || r->nasks < ASKS_MAX))
+	if (f->ask == NULL)
 		f->ask = ask_start(f, secret);
 	f->background = false;
-	if (r->silent) {
-		f->down = !is_extended(f);
+	if (r->silent && serves_in_silence(f))
 		return tell(f, acl, why);
-	}
 	if (known && strcmp(str_or(r->conf.down_policy, ""), "async-cache") ==
 	    0)
 		return tell(f, acl, why);
@@ -554,6 +566,8 @@ rights_silent(struct rights *r, bool silent)
 	if (!(r->silent = silent))
 		return;
 	RB_FOREACH(f, found_tree, &r->found) {
+		if (!serves_in_silence(f))
+			continue;
 		f->notifying = true;
 		wake_waiters(f);
 		f->notifying = false;

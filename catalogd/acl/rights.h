@@ -54,8 +54,9 @@ void rights_configure(struct rights *, const struct conf_agent *,
     const struct conf_acl *);
 bool rights_enabled(const struct rights *);
 /*
- * While no server responds, nobody waits for a lookup, and acl.down_policy
- * decides at once.  The lookups continue, and their results count as usual.
+ * While no server responds, an outdated entry is used at once, unless
+ * acl.down_policy is "deny".  The lookups continue, and their results count as
+ * usual.  A token without an entry still waits for its lookup.
  */
 void rights_silent(struct rights *, bool);
 

@@ -829,8 +829,20 @@ reads_at_once(struct bench *b, const char *secret, const char *key)
 	return yes;
 }
 
+static bool
+must_wait(struct bench *b, const char *secret)
+{
+	const struct acl	*acl;
+	const char		*why;
+	enum rights_found	 found;
+
+	if ((found = rights_find(b->rights, secret, &acl, &why)) == RIGHTS_KNOWN)
+		acl_drop(acl);
+	return found == RIGHTS_ASKING;
+}
+
 static void
-check_silence(const char *policy, bool own_key, bool other_key)
+check_silence(const char *policy, bool released)
 {
 	struct bench		 b;
 	const struct acl	*acl;
@@ -839,54 +851,51 @@ check_silence(const char *policy, bool own_key, bool other_key)
 	setup(&b, false, policy);
 	ck_assert(reads(&b, "the-secret", "a"));
 	rights_configure(b.rights, &b.agent, &b.conf);
-	ck_assert_int_eq(rights_find(b.rights, "the-secret", &acl, &why),
-	    RIGHTS_ASKING);
+	ck_assert(must_wait(&b, "the-secret"));
 	rights_wait(b.rights, "the-secret", on_woken, &b);
 	b.woken = 0;
 	rights_silent(b.rights, true);
-	ck_assert_uint_eq(b.woken, 1);
-	ck_assert(reads_at_once(&b, "the-secret", "a") == own_key);
-	ck_assert(reads_at_once(&b, "the-secret", "b") == other_key);
+	ck_assert_uint_eq(b.woken, released);
+	ck_assert(must_wait(&b, "the-secret") == !released);
+	if (released) {
+		ck_assert(reads_at_once(&b, "the-secret", "a"));
+		ck_assert(!reads_at_once(&b, "the-secret", "b"));
+	}
 	/* The lookup that was under way reports that the token is deleted. */
 	b.known = false;
 	ck_assert_uint_eq(b.asked, 3);
 	on_soon(&b);
 	ck_assert_int_eq(rights_find(b.rights, "the-secret", &acl, &why),
 	    RIGHTS_REFUSED);
-	ck_assert(reads_at_once(&b, "never-seen", "a") == other_key);
-	rights_silent(b.rights, false);
-	ck_assert_int_eq(rights_find(b.rights, "never-seen", &acl, &why),
-	    RIGHTS_ASKING);
+	ck_assert(must_wait(&b, "never-seen"));
 	teardown(&b);
 }
 
-START_TEST(silence_applies_the_down_policy_and_the_lookup_continues)
+START_TEST(silence_releases_only_cached_tokens_and_the_lookup_continues)
 {
-	check_silence("extend-cache", true, false);
-	check_silence("deny", false, false);
-	check_silence("allow", true, true);
+	check_silence("extend-cache", true);
+	check_silence("deny", false);
+	check_silence("allow", true);
 }
 END_TEST
 
-START_TEST(callers_that_do_not_wait_start_a_bounded_number_of_lookups)
+START_TEST(a_new_token_outlasts_a_short_silence)
 {
 	struct bench	b;
-	char		secret[32];
 
 	setup(&b, false, "extend-cache");
+	ck_assert(must_wait(&b, "the-secret"));
+	rights_wait(b.rights, "the-secret", on_woken, &b);
 	rights_silent(b.rights, true);
-	for (unsigned i = 0; i < 2000; i++) {
-		snprintf(secret, sizeof(secret), "guess%u", i);
-		ck_assert(!reads_at_once(&b, secret, "a"));
-	}
-	ck_assert_uint_eq(b.asked, 1024);
+	ck_assert_uint_eq(b.woken, 0);
+	ck_assert(reads(&b, "the-secret", "a"));
 	teardown(&b);
 }
 END_TEST
 
 UNIT_MAIN("catalogd_rights",
-    silence_applies_the_down_policy_and_the_lookup_continues,
-    callers_that_do_not_wait_start_a_bounded_number_of_lookups,
+    silence_releases_only_cached_tokens_and_the_lookup_continues,
+    a_new_token_outlasts_a_short_silence,
     identities_stay_out_of_the_shared_policy,
     tokens_share_their_rules, only_equal_rules_are_shared,
     a_restored_policy_can_have_the_same_index,
