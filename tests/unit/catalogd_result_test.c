@@ -169,6 +169,34 @@ START_TEST(equal_requests_share_a_worker_although_the_first_is_cancelled)
 }
 END_TEST
 
+/* Each token that watches a tree would otherwise cost a fork. */
+START_TEST(medium_results_do_not_wait_behind_a_backlog)
+{
+	struct key_request	req = tree;
+	struct answer		a[READERS];
+	struct world		w;
+	char			token[16];
+	pid_t			worker;
+
+	setup(&w);
+	stamp(&w, 1);
+	await_worker(&w, begin_list(&w, &a[0]), &a[0]);
+	worker = stop_worker();
+	req.token = token;
+	for (size_t i = 1; i < READERS; i++) {
+		(void)snprintf(token, sizeof(token), "token%zu", i);
+		(void)begin(&w, "KVS.List", &key_request_schema, &req, &a[i]);
+		(void)count_nodes(&w);
+	}
+	ck_assert_uint_eq(stamp_of(&a[READERS - 1]), 1);
+	ck_assert(!a[1].there);
+	ck_assert_int_eq(kill(worker, SIGCONT), 0);
+	for (size_t i = 0; i < READERS - 1; i++)
+		ck_assert_uint_eq(stamp_of(&a[i]), 1);
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(discarded_result_is_built_again)
 {
 	struct answer	a;
@@ -265,6 +293,7 @@ END_TEST
 UNIT_MAIN("catalogd_result",
     writes_go_on_and_the_result_shows_one_state,
     equal_requests_share_a_worker_although_the_first_is_cancelled,
+    medium_results_do_not_wait_behind_a_backlog,
     discarded_result_is_built_again,
     killed_worker_fails_only_its_own_call,
     loop_builds_the_same_bytes_if_no_worker_starts,

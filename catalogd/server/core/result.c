@@ -24,9 +24,14 @@
 #define LOOP_ROWS	4096
 #define LOOP_BYTES	(2u << 20)
 #define LOOP_FILTER_NS	(20 * NS_PER_MS)
-/* In addition, a read may copy from a cached list of up to this size. */
-#define COPIED_ROWS	32768
-#define COPIED_BYTES	(16u << 20)
+/*
+ * A read may also copy from a cached list of medium size.  Building such a list
+ * costs less than forking a large server, so the loop does that too while
+ * BACKLOG calls wait for the worker.
+ */
+#define MEDIUM_ROWS	32768
+#define MEDIUM_BYTES	(16u << 20)
+#define BACKLOG		8
 
 #define SLOW_FILTER_PERCENT 60	/* of the election timeout */
 #define ALONE_FILTER_NS	(1000 * NS_PER_MS)	/* no election is at stake */
@@ -115,7 +120,7 @@ run_method(const struct build *b, struct reply *r)
 static bool
 may_copy(size_t rows, size_t bytes)
 {
-	return rows > 0 && rows <= COPIED_ROWS && bytes <= COPIED_BYTES;
+	return rows > 0 && rows <= MEDIUM_ROWS && bytes <= MEDIUM_BYTES;
 }
 
 /* Builds the result within the loop's limits.  Returns false if it cannot. */
@@ -125,6 +130,10 @@ build_on_loop(const struct build *b, struct reply *r)
 	struct store	*store = b->call->srv->store;
 	size_t		 rows = LOOP_ROWS, bytes = LOOP_BYTES;
 
+	if (fair_queue_length(b->call->srv->queue[QUEUE_SLOW]) >= BACKLOG) {
+		rows = MEDIUM_ROWS;
+		bytes = MEDIUM_BYTES;
+	}
 	if (r->before != NULL &&
 	    may_copy(r->before->n, r->before->answer->len)) {
 		rows += r->before->n;
@@ -138,7 +147,7 @@ build_on_loop(const struct build *b, struct reply *r)
 	    !(r->body.err && bytes < b->room);
 }
 
-/* Returns true if the loop could not build the next version either. */
+/* Returns true if the next version will be above medium size too. */
 static bool
 build_in_worker(struct reply *r, void *arg)
 {
@@ -148,8 +157,8 @@ build_in_worker(struct reply *r, void *arg)
 	run_method(&srv->results->build, r);
 	visits = store_count_visits(srv->store) - visits;
 	if (may_copy(r->listed.n, r->body.len))
-		return visits > LOOP_ROWS + r->listed.n;
-	return visits > LOOP_ROWS || r->body.len > LOOP_BYTES;
+		return visits > MEDIUM_ROWS + r->listed.n;
+	return visits > MEDIUM_ROWS || r->body.len > MEDIUM_BYTES;
 }
 
 /* ---- responding ---- */
