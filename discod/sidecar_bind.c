@@ -3,6 +3,7 @@
  */
 #include <sys/fsuid.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #include <errno.h>
@@ -23,6 +24,8 @@
 #include "discod/sidecar_bind.h"
 
 #define QUEUE_BYTES	(1U << 20)
+/* No call on a local file fails with this value. */
+#define SHARED_DIRECTORY EREMOTE
 
 /* A Unix socket is a file, so a writer's thread creates it. */
 struct job {
@@ -88,32 +91,50 @@ become_user(const struct job *job)
 static bool
 is_inside(const char *path, const char *dir)
 {
-	char	*copy = xstrdup(path);
-	char	*parent = realpath(dirname(copy), NULL);
 	char	*top = dir != NULL ? realpath(dir, NULL) : NULL;
-	bool	 inside = false;
+	bool	 inside = top != NULL && strncmp(path, top, strlen(top)) == 0 &&
+		    strchr("/", path[strlen(top)]) != NULL;
 
-	if (parent != NULL && top != NULL &&
-	    strncmp(parent, top, strlen(top)) == 0)
-		inside = strchr("/", parent[strlen(top)]) != NULL;
 	free(top);
-	free(parent);
-	free(copy);
 	return inside;
 }
 
-/* proxyd's user also owns some of the agent's directories. */
+/*
+ * Returns 0 or an errno value.  proxyd's user also owns some of the agent's
+ * directories.  In one like /tmp, a token could take the path of a server that
+ * is down, and so receive its clients.
+ */
+static int
+check_directory(const struct job *job)
+{
+	char		*copy = xstrdup(job->request.address);
+	char		*dir = realpath(dirname(copy), NULL);
+	struct stat	 st;
+	int		 error = 0;
+
+	if (dir == NULL || stat(dir, &st) == -1)
+		error = errno;
+	else if (is_inside(dir, job->own_dirs[0]) ||
+	    is_inside(dir, job->own_dirs[1]))
+		error = EACCES;
+	else if ((st.st_mode & S_IWOTH) != 0 && !job->request.trusted)
+		error = SHARED_DIRECTORY;
+	free(dir);
+	free(copy);
+	return error;
+}
+
 static int
 create_file(void *arg)
 {
 	struct job			*job = arg;
 	const struct sidecar_socket	*request = &job->request;
+	int				 error;
 
 	if (job->as_user && !become_user(job))
 		return EPERM;
-	for (size_t i = 0; i < NELEM(job->own_dirs); i++)
-		if (is_inside(request->address, job->own_dirs[i]))
-			return EACCES;
+	if ((error = check_directory(job)) != 0)
+		return error;
 	job->fd = socket_file_bind(request->address, (unsigned)request->mode,
 	    str_or(request->service, ""));
 	return job->fd != -1 ? 0 : errno;
@@ -124,8 +145,9 @@ on_created(void *arg, int error)
 {
 	struct job *job = arg;
 
-	respond(job->proxyd, &job->request, job->fd,
-	    socket_file_strerror(error));
+	respond(job->proxyd, &job->request, job->fd, error == SHARED_DIRECTORY ?
+	    "every user can write to that directory; choose another, or "
+	    "register the service in a file" : socket_file_strerror(error));
 	for (size_t i = 0; i < NELEM(job->own_dirs); i++)
 		free(job->own_dirs[i]);
 	free(job);

@@ -12,7 +12,6 @@
 #include "catalogd/ports/ports.h"
 #include "common/base/addr.h"
 #include "common/codec/msgpack.h"
-#include "common/model/definition.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/gate_rules.h"
 #include "common/proxy/listen_table.h"

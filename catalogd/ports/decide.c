@@ -185,6 +185,7 @@ ports_restrict(const struct ports *all, struct sidecar *settings,
 
 	if (c == NULL)
 		return;
+	settings->trusted = c->trusted;
 	if (!c->charged)
 		strs_add(problems, "it is not served, because its service has "
 		    "too many of this node's listeners");

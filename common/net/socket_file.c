@@ -10,11 +10,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/util.h"
 #include "common/net/socket_file.h"
 
 #define OWNER_SUFFIX	".owner"

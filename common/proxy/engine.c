@@ -213,6 +213,7 @@ on_bind_timer(void *arg)
 				.id = sidecar->state.id,
 				.address = listener->address,
 				.service = sidecar->state.service,
+				.trusted = sidecar->state.trusted,
 				.mode = listener->mode
 			}, engine->arg);
 		}
@@ -338,6 +339,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	if (state->interim && sidecar != NULL) {
 		merged = sidecar->state;	/* borrowed */
 		merged.exposed = state->exposed;
+		merged.trusted = state->trusted;
 		merged.listen = state->listen;
 		merged.target = state->target;
 		merged.upstreams = state->upstreams;

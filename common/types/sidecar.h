@@ -124,6 +124,8 @@ SCHEMA_DECLARE(sidecar_exposed, SIDECAR_EXPOSED)
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
 	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
 	F(T, LIST, sidecar_exposed, exposed, "Exposed", S_OPT, NULL)	\
+	/* It may create Unix sockets in a directory that is open to all. */ \
+	F(T, BOOL, , trusted, "Trusted", S_OPT, NULL)			\
 	F(T, STR, , outbound, "Outbound", S_OPT, NULL)			\
 	F(T, UINT, , idle_ms, "IdleMs", S_OPT, NULL)			\
 	F(T, BOOL, , mesh_only, "MeshOnly", S_OPT, NULL)		\
@@ -145,14 +147,15 @@ SCHEMA_DECLARE(sidecar, SIDECAR)
 SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 
 /*
- * A listening socket of a sidecar.  Service and Mode matter only for a Unix
- * socket.  Error says why it could not be created.
+ * A listening socket of a sidecar.  Service, Mode and Trusted matter only for a
+ * Unix socket.  Error says why it could not be created.
  */
 #define SIDECAR_SOCKET(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, UINT, , mode, "Mode", 0, NULL)				\
+	F(T, BOOL, , trusted, "Trusted", 0, NULL)			\
 	F(T, STR, , error, "Error", 0, NULL)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 

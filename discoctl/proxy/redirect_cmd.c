@@ -6,7 +6,6 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/proxy/describe.h"
-#include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/cmd.h"
 #include "discoctl/proxy/redirect.h"
 #include "discoctl/proxy/registration.h"
