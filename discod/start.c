@@ -31,6 +31,7 @@ start_is_service(int argc, char **argv)
 
 	for (i = 1; i < argc; i++) {
 		if (strcmp(argv[i], "-n") == 0 ||
+		    strcmp(argv[i], "-validate") == 0 ||
 		    strcmp(argv[i], PREPARE_UPGRADE_ARG) == 0)
 			return false;
 		service |= strcmp(argv[i], "-service") == 0;
