@@ -11,6 +11,7 @@
 #define DISCO_PATHS	"/v1/disco/"
 #define REGISTER_PATH	"/v1/agent/service/register"
 #define DEREGISTER_PATH	"/v1/agent/service/deregister/"
+#define DOCTOR_PATH	"/v1/disco/conditions"
 #define LOGIN_PATH	"/v1/acl/login"
 #define SELF_PATH	"/v1/acl/token/self"
 
@@ -79,6 +80,11 @@ response_advice(const struct hint_response *r)
 	for (i = 0; i < NELEM(known_errors); i++)
 		if (known_errors[i].matches(r->body))
 			return known_errors[i].hint;
+	if (r->token_sent && err_is_permission_denied(r->body) &&
+	    strncmp(r->path, DOCTOR_PATH, strlen(DOCTOR_PATH)) == 0)
+		return "the token lacks agent:read, or the agent cannot reach "
+		    "the servers to look it up. Run the command as root on the "
+		    "agent's host, without a token and without -http-addr.";
 	if (r->status == 403 && err_is_permission_denied(r->body))
 		return r->token_sent ?
 		    "the token lacks a permission that this command needs. "

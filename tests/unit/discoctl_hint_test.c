@@ -32,6 +32,8 @@ START_TEST(a_response_gets_its_cause_and_the_next_step)
 		  "no token was given" },
 		{ { "/v1/kv/a", 403, "Permission denied", false, true },
 		  "lacks a permission" },
+		{ { "/v1/disco/conditions?cluster", 403, "Permission denied",
+		    false, true }, "cannot reach the servers" },
 		{ { "/v1/kv/a", 403, "ACL not found", false, true },
 		  "do not recognize the token" },
 		{ { "/v1/kv/a", 403, "ACL not found", false, false },
