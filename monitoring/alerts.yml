@@ -120,8 +120,10 @@ groups:
       # Connections to a service that is down fail too, but that has its own alert.
       - alert: DiscoMeshFailing
         expr: >-
-          max by (job, instance) (consul_condition{kind=~"upstream-failing|application-unreachable|sidecar-not-running"}) == 1
-          unless on (job) consul_state_service_down{service=~".+-sidecar-proxy"}
+          max by (job, instance) (consul_condition{kind="sidecar-not-running"}) == 1
+          or (max by (job, instance) (consul_condition{kind=~"upstream-failing|application-unreachable"}) == 1
+          unless on (job, instance) (consul_proxy_broken_paths == 0
+          and on (job) consul_state_service_down{service=~".+-sidecar-proxy"}))
         for: 2m
         labels: { severity: warning }
         annotations:

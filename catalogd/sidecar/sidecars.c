@@ -638,13 +638,40 @@ put_number(struct strmap *numbers, const char *name, int64_t value)
 	strmap_put(numbers, name, text);
 }
 
+static bool
+has_failing_check(struct agent *agent, const char *service)
+{
+	struct local_check *k;
+
+	RB_FOREACH(k, local_checks, &agent->checks)
+		if (!k->deleted && agent_check_failing(k) &&
+		    str_equal(k->chk.service_name, service))
+			return true;
+	return false;
+}
+
+/* Counts the paths that fail although their destination counts as healthy. */
+static int64_t
+count_broken_paths(struct agent *agent, const struct sidecar_status *s)
+{
+	const struct sidecar_path	*path;
+	int64_t				 n = 0;
+
+	for (size_t i = 0; i < s->paths.n; i++) {
+		path = &s->paths.item[i];
+		n += path->failing && (str_empty(path->upstream) ?
+		    !has_failing_check(agent, s->service) : !path->empty);
+	}
+	return n;
+}
+
 void
 sidecars_metrics(const struct sidecars *all, struct strmap *numbers)
 {
 	struct proxy_status		 status;
 	const struct sidecar_status	*s;
 	int64_t				 from, to, left, least = 100;
-	int64_t				 impaired = 0;
+	int64_t				 impaired = 0, broken = 0;
 	size_t				 i;
 
 	if (all == NULL)
@@ -653,6 +680,7 @@ sidecars_metrics(const struct sidecars *all, struct strmap *numbers)
 	for (i = 0; i < status.sidecars.n; i++) {
 		s = &status.sidecars.item[i];
 		impaired += s->problems.n > 0;
+		broken += count_broken_paths(all->env.agent, s);
 		from = gotime_ns(&s->cert_from) / NS_PER_S;
 		to = gotime_ns(&s->cert_to) / NS_PER_S;
 		left = to - ev_wall_ns() / NS_PER_S;
@@ -662,6 +690,7 @@ sidecars_metrics(const struct sidecars *all, struct strmap *numbers)
 	put_number(numbers, "proxy.denied", (int64_t)status.denied);
 	put_number(numbers, "proxy.failures", (int64_t)status.failures);
 	put_number(numbers, "proxy.impaired_sidecars", impaired);
+	put_number(numbers, "proxy.broken_paths", broken);
 	put_number(numbers, "proxy.cert_left_percent", least > 0 ? least : 0);
 	schema_clear(&proxy_status_schema, &status);
 }
