@@ -1,11 +1,13 @@
 /*
  * Results that are too large for the event loop, and are built by a worker.
  */
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "catalogd/server/core/dispatch.h"
@@ -90,34 +92,40 @@ begin_list(struct world *w, struct answer *a)
 	return begin(w, "KVS.List", &key_request_schema, &tree, a);
 }
 
-/*
- * Runs small calls until the worker has the call.  Each needs only a few turns
- * of the loop, and the result needs more to pass through the pipe.
- */
+static bool stops_next_worker;
+
 static void
+in_parent(void)
+{
+	stops_next_worker = false;
+}
+
+static void
+in_worker(void)
+{
+	if (stops_next_worker)
+		(void)raise(SIGSTOP);
+}
+
+/*
+ * Runs small calls until a worker has the call, and returns its process ID.  The
+ * worker stops itself at once, so that the test decides when it finishes.
+ */
+static pid_t
 await_worker(struct world *w, const struct server_call *c,
     const struct answer *a)
 {
+	pid_t	pid;
+	int	status;
+
+	stops_next_worker = true;
+	ck_assert_int_eq(pthread_atfork(NULL, in_parent, in_worker), 0);
 	do
 		(void)count_nodes(w);
 	while (!a->there && c->state != CALL_BUILDING);
 	ck_assert(!a->there);
-}
-
-/* Stops the only child process, so that the test decides when it finishes. */
-static pid_t
-stop_worker(void)
-{
-	char	 text[32] = "";
-	FILE	*f = fopen("/proc/thread-self/children", "r");
-	pid_t	 pid;
-
-	ck_assert_ptr_nonnull(f);
-	ck_assert_ptr_nonnull(fgets(text, sizeof(text), f));
-	ck_assert_int_eq(fclose(f), 0);
-	pid = (pid_t)strtol(text, NULL, 10);
-	ck_assert_int_gt(pid, 0);
-	ck_assert_int_eq(kill(pid, SIGSTOP), 0);
+	pid = waitpid(-1, &status, WUNTRACED);
+	ck_assert(pid > 0 && WIFSTOPPED(status));
 	return pid;
 }
 
@@ -131,8 +139,7 @@ START_TEST(writes_go_on_and_the_result_shows_one_state)
 	setup(&w);
 	stamp(&w, 1);
 	visits = store_count_visits(w.srv->store);
-	await_worker(&w, begin_list(&w, &early), &early);
-	worker = stop_worker();
+	worker = await_worker(&w, begin_list(&w, &early), &early);
 	ck_assert_uint_lt(store_count_visits(w.srv->store) - visits, KEYS / 2);
 	stamp(&w, 2);
 	/* This one must not get the result that is already being built. */
@@ -152,17 +159,19 @@ START_TEST(equal_requests_share_a_worker_although_the_first_is_cancelled)
 	struct answer		 a[READERS];
 	struct world		 w;
 	size_t			 i;
+	pid_t			 worker;
 
 	setup(&w);
 	stamp(&w, 1);
 	for (i = 0; i < READERS; i++)
 		c[i] = begin_list(&w, &a[i]);
-	await_worker(&w, c[READERS - 1], &a[READERS - 1]);
+	worker = await_worker(&w, c[READERS - 1], &a[READERS - 1]);
 	for (i = 0; i < READERS; i++)
 		ck_assert_int_eq(c[i]->state, CALL_BUILDING);
 	server_call_cancel(c[0]);
 	answer_clear(&a[0]);
 	stamp(&w, 2);
+	ck_assert_int_eq(kill(worker, SIGCONT), 0);
 	for (i = 1; i < READERS; i++)
 		ck_assert_uint_eq(stamp_of(&a[i]), 1);
 	world_clear(&w);
@@ -180,8 +189,7 @@ START_TEST(medium_results_do_not_wait_behind_a_backlog)
 
 	setup(&w);
 	stamp(&w, 1);
-	await_worker(&w, begin_list(&w, &a[0]), &a[0]);
-	worker = stop_worker();
+	worker = await_worker(&w, begin_list(&w, &a[0]), &a[0]);
 	req.token = token;
 	for (size_t i = 1; i < READERS; i++) {
 		(void)snprintf(token, sizeof(token), "token%zu", i);
@@ -205,8 +213,7 @@ START_TEST(discarded_result_is_built_again)
 
 	setup(&w);
 	stamp(&w, 1);
-	await_worker(&w, begin_list(&w, &a), &a);
-	worker = stop_worker();
+	worker = await_worker(&w, begin_list(&w, &a), &a);
 	stamp(&w, 2);
 	results_discard(w.srv);
 	ck_assert_int_eq(kill(worker, SIGCONT), 0);
@@ -222,8 +229,8 @@ START_TEST(killed_worker_fails_only_its_own_call)
 
 	setup(&w);
 	stamp(&w, 1);
-	await_worker(&w, begin_list(&w, &a), &a);
-	ck_assert_int_eq(kill(stop_worker(), SIGKILL), 0);
+	ck_assert_int_eq(kill(await_worker(&w, begin_list(&w, &a), &a), SIGKILL),
+	    0);
 	await(&a);
 	ck_assert_ptr_nonnull(strstr(str_or(a.error, ""), "has died"));
 	answer_clear(&a);
