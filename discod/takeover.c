@@ -44,20 +44,22 @@ struct ballot {
 
 /* The ports in use would not stop a Consul server in another container. */
 static int
-lock_consul_log(const char *data_dir)
+lock_consul_log(struct parent *p)
 {
 	static const char *const names[] = { "raft.db", "wal/wal-meta.db" };
-	char	*path;
-	int	 fd = -1;
+	const char	*data_dir = p->cfg.data_dir;
+	char		*path;
+	int		 fd = -1;
 
 	for (size_t i = 0; i < NELEM(names) && fd == -1; i++) {
 		xasprintf(&path, "%s/raft/%s", data_dir, names[i]);
 		fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 		free(path);
 	}
-	/* The reader reports a lock that Consul holds. */
-	if (fd != -1)
-		(void)flock(fd, LOCK_SH | LOCK_NB);
+	if (fd != -1 && flock(fd, LOCK_SH | LOCK_NB) == -1 &&
+	    errno == EWOULDBLOCK)
+		start_fail(p, "data_dir: %s: Consul is still using this "
+		    "directory; stop it first", data_dir);
 	return fd;
 }
 
@@ -114,7 +116,7 @@ read_consul_log(struct parent *p)
 	struct consul_summary	 s;
 	bool			 votes;
 
-	b->consul_lock = lock_consul_log(p->cfg.data_dir);
+	b->consul_lock = lock_consul_log(p);
 	consul_summarize(&pv, &s);
 	if (!str_empty(s.error))
 		start_fail(p, "data_dir: %s: %s", p->cfg.data_dir, s.error);
