@@ -18,9 +18,9 @@
  * All of it is made under another name, and becomes raft/ when it is complete;
  * what was there before stays, as raft.1 and so on.
  *
- * After a takeover, the directory also has a fence against Consul, which is
- * removed last.  disco's log is renamed before that, so that the next takeover
- * starts from Consul's data.
+ * After a takeover, or with several servers, disco's log is renamed too.  The
+ * next rolling upgrade would otherwise revive the old cluster, and the standbys
+ * would join it.  The fence against Consul is removed last.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -56,6 +56,7 @@ struct work {
 	char			 id[37];	/* the server's */
 	char			*fence;		/* NULL if there is none */
 	int			 lock;		/* the lock on DIR, or -1 */
+	bool			 retire;	/* disco's log is renamed. */
 	const char		*address;
 	bool			 follow;
 	struct strmap		 servers;	/* ID: "10.0.0.2:8300" */
@@ -175,18 +176,20 @@ in_use(const struct work *w)
 	return rc;
 }
 
-/* Finds the fence, and then keeps disco from running on the directory. */
+/* Decides whether disco's log is renamed, and then keeps disco from running. */
 static int
-lock_fenced(struct work *w)
+lock_disco_out(struct work *w)
 {
 	w->fence = fence_path(w->dir);
-	if (access(w->fence, F_OK) == -1) {
+	if (access(w->fence, F_OK) == -1)
 		str_set(&w->fence, NULL);
+	if (w->fence == NULL && !w->follow && w->servers.n <= 1)
 		return 0;
-	}
 	if ((w->lock = open(w->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
 		return failed(w->dir);
-	if (flock(w->lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+	w->retire = flock(w->lock, LOCK_EX | LOCK_NB) == 0 ||
+	    errno != EWOULDBLOCK;
+	if (w->retire || w->fence == NULL)
 		return 0;
 	fprintf(stderr, "%s: the directory is in use; stop disco first\n",
 	    w->dir);
@@ -354,12 +357,12 @@ put_in_place(const struct work *w)
 }
 
 static int
-remove_fence(const struct work *w)
+retire_disco(const struct work *w)
 {
 	char	*log, *kept = NULL;
 	int	 rc;
 
-	if (w->fence == NULL)
+	if (!w->retire)
 		return 0;
 	xasprintf(&log, "%s/catalog/raft", w->dir);
 	if ((rc = keep_old(log, &kept)) == 0 && kept != NULL) {
@@ -367,8 +370,8 @@ remove_fence(const struct work *w)
 		if (file_sync_dir_of(kept) == -1)
 			rc = failed(kept);
 	}
-	if (rc == 0 && (file_sync_dir_of(w->raft) == -1 ||
-	    file_remove(w->fence) == -1))
+	if (rc == 0 && w->fence != NULL &&
+	    (file_sync_dir_of(w->raft) == -1 || file_remove(w->fence) == -1))
 		rc = failed(w->fence);
 	free(kept);
 	free(log);
@@ -403,8 +406,8 @@ consul_dir_make(const char *dir, const struct archive_meta *m,
 	}
 	find_servers(&w, state, len);
 	if (find_id(&w) == 0 && find_address(&w) == 0 && in_use(&w) == 0 &&
-	    lock_fenced(&w) == 0 && make_files(&w, m, state, len) == 0 &&
-	    put_in_place(&w) == 0 && remove_fence(&w) == 0) {
+	    lock_disco_out(&w) == 0 && make_files(&w, m, state, len) == 0 &&
+	    put_in_place(&w) == 0 && retire_disco(&w) == 0) {
 		printf("Prepared %s at index %llu for server %s (%s).\n", dir,
 		    (unsigned long long)m->index, w.id, w.address);
 		rc = 0;
