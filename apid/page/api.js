@@ -183,7 +183,7 @@ export async function get(where, options = {}) {
 	return JSON.parse((await answer(where, options)).text);
 }
 
-/* Returns [rows, totals].  If totals is null, the server has ignored ?limit. */
+/* Returns [rows, totals].  If totals is null, the server has ignored ?rows. */
 export async function getPage(where, options) {
 	const a = await answer(where, options);
 

@@ -187,7 +187,7 @@ export async function now(v) {
 	follow(where, all => { bad = byName(all); draw(); },
 		{ ...sums, params: { stale: "", filter: FAILING } });
 	follow(where, (all, partial, sizes) => { whole = byName(all); catalog = sizes; draw(); },
-		{ ...sums, params: { stale: "", health: "critical", limit: FAILING_MAX } });
+		{ ...sums, params: { stale: "", health: "critical", rows: FAILING_MAX } });
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });
 	showConditions(v, findings);

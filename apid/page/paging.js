@@ -29,7 +29,7 @@ const TYPING_MS = 300;
 export function pagedList(v, options, { where, params = {}, rows = data => data }) {
 	const list = filteredList(v, { ...options, changed });
 	const more = el("p", { hidden: true }, button("Show more", () => { limit *= 2; ask(); }));
-	const wanted = () => ({ ...params, ...list.choice(), limit, stale: "" });
+	const wanted = () => ({ ...params, ...list.choice(), rows: limit, stale: "" });
 	let limit = FIRST_ROWS, complete = false, request = new AbortController(), timer = 0;
 
 	function stop() {

@@ -239,7 +239,7 @@ export async function checks(v) {
 	});
 	const order = { critical: 0, warning: 1, passing: 2 };
 	const [sums, totals] = chosen ? [[]] : await getPage(path("internal", "ui", "nodes"),
-		{ signal: v.signal, params: { ...ANY_SERVER, summary: "", limit: 0 } }).catch(() => [[]]);
+		{ signal: v.signal, params: { ...ANY_SERVER, summary: "", rows: 0 } }).catch(() => [[]]);
 	const total = totals?.checks ?? sums.reduce((n, s) => n + s.ChecksPassing + s.ChecksWarning + s.ChecksCritical, 0);
 
 	if (v.signal.aborted)

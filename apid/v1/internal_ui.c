@@ -15,18 +15,18 @@
 #include "common/response/summary.h"
 #include "common/response/summary_page.h"
 
-/* Reads ?limit and related parameters. Returns false after an error reply. */
+/* Reads ?rows and related parameters. Returns false after an error reply. */
 static bool
 read_page(struct request *r, struct summary_page *page)
 {
 	const char	*error;
 
-	page->limit = (uint64_t)strtonum(params_get(&r->params, "limit"), 0,
+	page->limit = (uint64_t)strtonum(params_get(&r->params, "rows"), 0,
 	    INT32_MAX, &error);
 	str_set(&page->search, params_get(&r->params, "search"));
 	str_set(&page->health, params_get(&r->params, "health"));
 	str_set(&page->sort, params_get(&r->params, "sort"));
-	error = error != NULL ? "limit must be a number of rows" :
+	error = error != NULL ? "rows must be a number" :
 	    summary_page_error(page);
 	if (error != NULL)
 		reply_text(r, 400, "Bad request: %s", error);
@@ -39,7 +39,7 @@ ask_summary(struct request *r, const char *method, answered_fn *fn)
 {
 	struct dc_request	q = { .summary = true };
 
-	if (params_get(&r->params, "limit") != NULL)
+	if (params_get(&r->params, "rows") != NULL)
 		q.page = xcalloc(1, sizeof(*q.page));
 	if (q.page == NULL || read_page(r, q.page))
 		ask_dc_with(r, method, &q, fn);
@@ -55,7 +55,7 @@ totals_header(struct request *r, const uint8_t *body, size_t len)
 	struct rbuf		rb;
 
 	rb_init(&rb, body, len);
-	if (params_get(&r->params, "limit") != NULL &&
+	if (params_get(&r->params, "rows") != NULL &&
 	    find_field(&rb, "DiscoTotals") &&
 	    schema_decode(&summary_totals_schema, &rb, &t) == 0)
 		add_header(r, "X-Disco-Totals", "rows=%" PRIu64 ", matches=%"

@@ -247,7 +247,7 @@ def paged():
     b.js("[...document.querySelectorAll('main button')].find(e => e.innerText === 'Show more').click()")
     within("a button loads the rest", lambda: "302 services" in b.text() and "first" not in b.text() and "Show more" not in b.text())
     asked = b.js("return performance.getEntriesByType('resource').map(e => e.name).filter(n => n.includes('ui/services'))")
-    told.told(asked and all("limit=" in url and "stale" in url for url in asked), "any server may send each page", asked)
+    told.told(asked and all("rows=" in url and "stale" in url for url in asked), "any server may send each page", asked)
     b.go("/ui/#/now")
     within("the overview counts all services", lambda: "Services\n302" in b.text() and "Healthy instances\n302" in b.text())
     agent("PUT", "/v1/catalog/deregister", {"Node": "far"})
