@@ -145,7 +145,7 @@ build_args(struct trial *t)
 
 /* An error can quote a misspelt option, and its value can be a secret. */
 static void
-mask_secrets(const struct strs *args, char *error)
+mask_secrets(const struct strs *args, char *message)
 {
 	const char	*value;
 	char		*at;
@@ -157,7 +157,7 @@ mask_secrets(const struct strs *args, char *error)
 		value += *value == '=';
 		if (strlen(value) >= SECRET_MIN && access(value, F_OK) == -1 &&
 		    (*value != '/' || strchr(value, '=') != NULL) &&
-		    (at = strstr(error, value)) != NULL)
+		    (at = strstr(message, value)) != NULL)
 			memset(at, '*', strlen(value));
 	}
 }

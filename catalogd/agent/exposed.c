@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/defaults.h"
 #include "catalogd/agent/exposed.h"
 #include "common/codec/msgpack.h"
 
