@@ -16,7 +16,7 @@ MESH = ("/v1/discovery-chain/", "/v1/catalog/gateway-services/")
 # A list may have more rows than Consul 1.10.4 shows, such as built-in policies.
 # Versions differ in whether it has secrets.
 LISTS = ("/v1/acl/policies", "/v1/acl/tokens")
-CONFIG_ENTRY = 22
+CONFIG_ENTRY, VIRTUAL_ADDRESS = 22, 32
 
 
 def without_zeros(v):
@@ -32,6 +32,18 @@ def without_secrets(rows):
     return [{k: x for k, x in row.items() if k != "SecretID"} for row in rows]
 
 
+def without_virtual_addresses(rows):
+    """Consul 1.10 has none, but disco assigns them because a sidecar is transparent."""
+    for row in rows if isinstance(rows, list) else []:
+        if not isinstance(row, dict):
+            continue
+        service = row["Service"] if isinstance(row.get("Service"), dict) else row
+        for key in "TaggedAddresses", "ServiceTaggedAddresses":
+            if (service.get(key) or {}).pop("consul-virtual", None):
+                service["ModifyIndex"] = service["CreateIndex"]
+    return rows
+
+
 def answers(recording):
     client = Client("127.0.0.1")
     with open(recording) as f:
@@ -39,7 +51,8 @@ def answers(recording):
     assert wanted
     for a in wanted:
         got = client.http(a["request_headers"].get("X-Consul-Token"), "GET", a["path"])
-        want, have = without_zeros(json.loads(a["body"])), without_zeros(got.body)
+        want = without_zeros(json.loads(a["body"]))
+        have = without_zeros(without_virtual_addresses(got.body))
         if a["path"] in LISTS:
             want, have = without_secrets(want), without_secrets(have or [])
         same = all(row in have for row in want) if a["path"] in LISTS else want == have
@@ -62,10 +75,19 @@ def read_records(path):
 
 def records(original, saved, *types):
     """These records are unchanged, and on the same side of the first node."""
+    def content(kind, body):
+        """disco writes a virtual address anew, with the name where every Consul reads it."""
+        if kind != VIRTUAL_ADDRESS:
+            return body
+        record = unpack(io.BytesIO(body))
+        record["Service"].pop("Name", None)
+        return json.dumps(record, sort_keys=True)
+
     def selected(path):
         found = read_records(path)
         first = [t for t, _ in found].index(0)
-        return sorted((t, i < first, body) for i, (t, body) in enumerate(found) if str(t) in types)
+        return sorted((t, i < first, content(t, body))
+                      for i, (t, body) in enumerate(found) if str(t) in types)
 
     want = selected(original)
     assert {str(t) for t, _, _ in want} == set(types)

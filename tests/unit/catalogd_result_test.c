@@ -44,11 +44,27 @@ add_key(struct txn_request *txn, size_t number, uint64_t flags)
 	((struct txn_op *)VEC_ADD(&txn->ops))->kv = kv;
 }
 
+static bool stops_next_worker;
+
+static void
+in_parent(void)
+{
+	stops_next_worker = false;
+}
+
+static void
+in_worker(void)
+{
+	if (stops_next_worker)
+		(void)raise(SIGSTOP);
+}
+
 static void
 setup(struct world *w)
 {
 	struct txn_request	txn = { 0 };
 
+	ck_assert_int_eq(pthread_atfork(NULL, in_parent, in_worker), 0);
 	world_setup(w);
 	for (size_t i = 0; i < KEYS; i++) {
 		add_key(&txn, i, 0);
@@ -92,23 +108,8 @@ begin_list(struct world *w, struct answer *a)
 	return begin(w, "KVS.List", &key_request_schema, &tree, a);
 }
 
-static bool stops_next_worker;
-
-static void
-in_parent(void)
-{
-	stops_next_worker = false;
-}
-
-static void
-in_worker(void)
-{
-	if (stops_next_worker)
-		(void)raise(SIGSTOP);
-}
-
 /*
- * Runs small calls until a worker has the call, and returns its process ID.  The
+ * Runs the loop until a worker has the call, and returns its process ID.  The
  * worker stops itself at once, so that the test decides when it finishes.
  */
 static pid_t
@@ -119,9 +120,8 @@ await_worker(struct world *w, const struct server_call *c,
 	int	status;
 
 	stops_next_worker = true;
-	ck_assert_int_eq(pthread_atfork(NULL, in_parent, in_worker), 0);
 	do
-		(void)count_nodes(w);
+		world_run(w, 1);
 	while (!a->there && c->state != CALL_BUILDING);
 	ck_assert(!a->there);
 	pid = waitpid(-1, &status, WUNTRACED);
@@ -156,15 +156,26 @@ END_TEST
 START_TEST(equal_requests_share_a_worker_although_the_first_is_cancelled)
 {
 	struct server_call	*c[READERS];
-	struct answer		 a[READERS];
+	struct key_request	 other = tree;
+	struct answer		 a[READERS], earlier;
 	struct world		 w;
+	char			 token[] = "other";
 	size_t			 i;
 	pid_t			 worker;
 
 	setup(&w);
 	stamp(&w, 1);
-	for (i = 0; i < READERS; i++)
+	/* While another request has the worker, all of these get in line. */
+	other.token = token;
+	worker = await_worker(&w, begin(&w, "KVS.List", &key_request_schema,
+	    &other, &earlier), &earlier);
+	for (i = 0; i < READERS; i++) {
 		c[i] = begin_list(&w, &a[i]);
+		while (!a[i].there && !c[i]->slow)
+			world_run(&w, 1);
+		ck_assert(!a[i].there);
+	}
+	ck_assert_int_eq(kill(worker, SIGCONT), 0);
 	worker = await_worker(&w, c[READERS - 1], &a[READERS - 1]);
 	for (i = 0; i < READERS; i++)
 		ck_assert_int_eq(c[i]->state, CALL_BUILDING);
@@ -174,6 +185,7 @@ START_TEST(equal_requests_share_a_worker_although_the_first_is_cancelled)
 	ck_assert_int_eq(kill(worker, SIGCONT), 0);
 	for (i = 1; i < READERS; i++)
 		ck_assert_uint_eq(stamp_of(&a[i]), 1);
+	ck_assert_uint_eq(stamp_of(&earlier), 1);
 	world_clear(&w);
 }
 END_TEST
