@@ -26,7 +26,7 @@ HANGS_S = int(os.environ.get("HANGS_S", "180"))
 SEED = os.environ.get("SEED", "1")
 APPLICATION, SIDECAR, UPSTREAM, NO_INSTANCE, PEER, HTTPS = 5432, 21000, 9191, 9192, 7000, 8501
 # For a transparent sidecar, these are the peer's virtual address and one outside the mesh.
-UPSTREAM_HOST, OUTSIDE = os.environ.get("VIRTUAL", "127.0.0.1"), ("127.0.0.2", 7001)
+UPSTREAM_HOST, OUTSIDE = os.environ.get("VIRTUAL", "127.0.0.1"), ("10.0.0.2", 7001)
 # proxyd accepts this much for a side that does not read, and the kernel far less.
 STALL = 250000
 ORDERLY, RESET, CUT = "an orderly end", "a reset", "a FIN without close_notify"

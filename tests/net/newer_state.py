@@ -2,7 +2,7 @@
 Comparisons for tests/net/newer-state.  Each exits with a message if it fails.
 
 usage: newer_state.py answers RECORDING | records ORIGINAL SAVED TYPE...
-       | entries ORIGINAL SAVED
+       | addresses ORIGINAL SAVED | entries ORIGINAL SAVED
 """
 import io
 import json
@@ -75,24 +75,26 @@ def read_records(path):
 
 def records(original, saved, *types):
     """These records are unchanged, and on the same side of the first node."""
-    def content(kind, body):
-        """disco writes a virtual address anew, with the name where every Consul reads it."""
-        if kind != VIRTUAL_ADDRESS:
-            return body
-        record = unpack(io.BytesIO(body))
-        record["Service"].pop("Name", None)
-        return json.dumps(record, sort_keys=True)
-
     def selected(path):
         found = read_records(path)
         first = [t for t, _ in found].index(0)
-        return sorted((t, i < first, content(t, body))
-                      for i, (t, body) in enumerate(found) if str(t) in types)
+        return sorted((t, i < first, body) for i, (t, body) in enumerate(found) if str(t) in types)
 
     want = selected(original)
     assert {str(t) for t, _, _ in want} == set(types)
     if selected(saved) != want:
         sys.exit(f"the records of types {types} differ")
+
+
+def addresses(original, saved):
+    """Each virtual address has stayed with its service.  disco can have assigned more."""
+    def assigned(path):
+        found = [unpack(io.BytesIO(body)) for t, body in read_records(path) if t == VIRTUAL_ADDRESS]
+        return {(r["Service"]["ServiceName"]["Name"], r["IP"], r["CreateIndex"]) for r in found}
+
+    want, have = assigned(original), assigned(saved)
+    if not want or not want <= have:
+        sys.exit(f"the addresses are {have}, not {want}")
 
 
 def entries(original, saved):
@@ -119,4 +121,4 @@ def entries(original, saved):
             sys.exit(f"{key}: {have.get(key)}, not {want.get(key)}")
 
 
-{"answers": answers, "records": records, "entries": entries}[sys.argv[1]](*sys.argv[2:])
+{f.__name__: f for f in (answers, records, addresses, entries)}[sys.argv[1]](*sys.argv[2:])
