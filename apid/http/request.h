@@ -53,10 +53,10 @@ struct request {
 	struct params		 params;
 	struct asker		 asker;
 	struct wbuf		 body;		/* freed after dispatch */
-	bool			 keep_body;	/* ... unless this is set */
 	char			*body_name;	/* the name in a write's JSON */
 
 	/* Set by the handler. */
+	bool			 keep_body;	/* It outlasts the dispatch. */
 	bool			 explain;	/* a denial has its detail */
 	const char		*blame;		/* prefix for body errors */
 	const char		*advice;	/* follows a denial, or NULL */
@@ -99,9 +99,9 @@ struct request {
 	bool			 pending;	/* waiting, not yet suspended */
 	unsigned		 rounds;	/* polls while it was pending */
 	bool			 suspended, held, queued;
-	struct limit_share	 kept;		/* Charges the body's memory. */
 	bool			 log_later;	/* see client_log_request() */
 	bool			 is_giving;	/* counted as unread */
+	struct limit_share	 kept;		/* Charges the body's memory. */
 	struct limit_share	 unread;
 	TAILQ_ENTRY(request)	 giving_entry;
 };

@@ -65,8 +65,8 @@ struct server_call {
 	bool			 lean;		/* omit unset fields in reply */
 
 	/* Authorization. */
-	char			*token;		/* for node-local methods */
 	bool			 admin;		/* the caller needs no token */
+	char			*token;		/* for node-local methods */
 	const struct acl	*acl;		/* a reference, or NULL */
 	struct rights_wait	*judging;	/* in CALL_JUDGING */
 	struct reservation	*reserved;	/* see quota_reserve() */
