@@ -251,7 +251,7 @@ function either(a, b) {
  * does without it where the token may not see it, or no server leads.
  * failed(error) is called for errors that leave the caller without data.
  *
- * The duration of a blocking query does not tell the server's work from its wait.
+ * A blocking query's duration includes its wait, and so hides the server's work.
  * While the data keeps changing, the requests therefore do not block.
  */
 /**

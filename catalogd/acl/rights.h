@@ -64,8 +64,8 @@ void rights_silent(struct rights *, bool);
  * RIGHTS_KNOWN: *acl is what the secret's owner may do, held for the caller.
  * RIGHTS_ASKING: servers are being asked; rights_wait() tells when to come again.
  * RIGHTS_REFUSED: *why is the error, "ACL not found" mostly, a constant.
- * An empty secret is anonymous; this agent's default token is put in its place
- * by whoever speaks for the agent's users (link_calls.c).
+ * An empty secret is anonymous.  For requests to the agent's API, link_calls.c
+ * has already replaced it with the default token.
  */
 enum rights_found { RIGHTS_KNOWN, RIGHTS_ASKING, RIGHTS_REFUSED };
 enum rights_found rights_find(struct rights *, const char *secret,

@@ -101,8 +101,8 @@ uint64_t calls_number(const struct calls *);
  */
 uint64_t calls_before(const struct calls *);
 /*
- * For use in a callback.  Returns the buffer that a very large body lies in, on
- * which the callback may take a reference instead of copying, or else NULL.
+ * Returns the buffer that holds a very large body, or NULL.  Call it only in a
+ * callback, which may take a reference instead of copying the body.
  */
 struct shared *calls_shared(const struct calls *, const uint8_t *body);
 /* Hand it ANSWER messages; 0, or -1 if nobody waits for it (late: fine). */

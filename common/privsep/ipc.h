@@ -74,7 +74,7 @@ void ipc_send_parts(struct ipc *, enum imsg_type, uint32_t id, const void *head,
 /* Has a message of that type room for so many bytes? */
 bool ipc_fits(const struct ipc *, enum imsg_type, size_t len);
 /*
- * Like ipc_send_parts(), but the body is not copied.  It lies in the shared
+ * Like ipc_send_parts(), but the body is not copied.  It is in the shared
  * buffer, which is held until it has been sent.
  */
 void ipc_send_shared(struct ipc *, enum imsg_type, uint32_t id,

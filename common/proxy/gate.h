@@ -12,7 +12,7 @@
 /* These limit a request.  A response can have any length. */
 #define GATE_HEAD_MAX	(16U << 10)
 #define GATE_BODY_MAX	(64U << 10)
-/* gate_new() needs this many bytes to tell the versions of HTTP apart. */
+/* gate_new() needs this many bytes to recognize the version of HTTP. */
 #define GATE_FIRST_BYTES 4
 
 enum gate_status {

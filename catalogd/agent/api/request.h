@@ -61,22 +61,22 @@ struct api_request {
 	struct schema		*schema;
 	size_t			 len;	/* of the encoded body */
 	const struct agent_caller *caller;	/* NULL: it has waited */
-	const struct acl	*acl;	/* what he may do */
+	const struct acl	*acl;	/* the caller's permissions */
 	uint64_t		 now;
 	call_fn			*fn;
 	void			*arg;
-	struct agent_wait	*wait;	/* it is answered later */
+	struct agent_wait	*wait;	/* set if the response waits */
 	char			*owner;	/* of the items that it writes */
 	struct agent_error	 err;
 };
 
 void api_answer(struct api_request *, struct schema *, const void *obj);
-void api_error(struct api_request *);		/* r->err is the answer */
+void api_error(struct api_request *);		/* Responds with r->err. */
 /* Returns the method's own struct, which is zeroed. */
 void *api_wait(struct api_request *, const struct wait_kind *, uint64_t until);
-/* What he may do now counts when it is answered. */
+/* Has the caller's permissions checked again before the response. */
 void api_judge_again(struct agent_wait *, const struct api_request *);
-/* The end of a wait: it becomes a request again, to be answered. */
+/* Ends a wait, and fills in the request that must now get its response. */
 void api_resume(struct agent_wait *, uint64_t now, struct api_request *);
 
 /* registrations.c */

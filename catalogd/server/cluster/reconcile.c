@@ -249,8 +249,8 @@ was_replaced(const struct server *srv, const struct member *m,
 }
 
 /*
- * The clone of an enrolled host has the original's name and token too.  Gossip
- * tells it from a host that has moved, whose old address no longer replies.
+ * The clone of an enrolled host has the original's name and token too.  Unlike
+ * a host that has moved, the original still responds to gossip at its address.
  */
 static bool
 is_from_clone(const struct server *srv, const struct register_request *req,

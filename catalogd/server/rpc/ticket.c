@@ -408,7 +408,7 @@ name_is_free(const struct server *srv, const struct ticket_row *t,
 
 /*
  * Removes the node and the token of the name that a host gives up.  If that node
- * is still alive, the host may be its clone, and the reply says so.
+ * is still alive, the host may be its clone, and the request fails.
  */
 static bool
 retire_former_name(struct server *srv, const struct ticket_use *q,
