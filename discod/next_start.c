@@ -38,6 +38,7 @@ struct next_start {
 	struct findings	 found;
 	char		*options;	/* the options of the running agent */
 	bool		 from_file;	/* SERVICE_OPTIONS_FILE set them. */
+	uint64_t	 sources_stamp;	/* the stamp of the files in effect */
 	char		*reload_error;	/* the last reload's error, or NULL */
 	uint64_t	 reload_stamp;	/* the stamp of that reload's files */
 	uint64_t	 stamp;		/* the stamp of the last trial, or 0 */
@@ -194,12 +195,32 @@ start_error(const struct config *running, const struct config *next)
 	return error;
 }
 
-static void
+/*
+ * A failure is a warning only after an edit.  Otherwise it may be intended,
+ * because some hosts delete a file with a secret after each start.
+ */
+static enum condition_kind
+failure_kind(const struct trial *t)
+{
+	const struct parent	*p = t->parent;
+	const struct next_start	*n = p->next_start;
+
+	if (n->reload_error != NULL)
+		return CONDITION_RELOAD_FAILED;
+	if (t->new_options || config_sources_stamp(&p->cfg) != n->sources_stamp)
+		return CONDITION_EDIT_BREAKS_START;
+	return CONDITION_START_WOULD_FAIL;
+}
+
+/* Returns whether the start would succeed. */
+static bool
 try_start(struct trial *t)
 {
 	const struct config	*running = &t->parent->cfg;
+	enum condition_kind	 failure = failure_kind(t);
 	struct config		 next;
 	char			 text[CONDITION_EVIDENCE_MAX], *error;
+	bool			 starts;
 
 	if (config_try((int)t->args.n, t->args.item, &next, text,
 	    sizeof(text)) == CONFIG_BAD) {
@@ -207,17 +228,19 @@ try_start(struct trial *t)
 		error = xstrdup(text);
 	} else if ((error = start_error(running, &next)) == NULL)
 		config_compare(running, &next, on_change, t);
-	if (error != NULL && t->new_options)
-		add(&t->found, CONDITION_START_WOULD_FAIL, "", "The options in "
+	starts = error == NULL;
+	if (!starts && t->new_options)
+		add(&t->found, failure, "", "The options in "
 		    SERVICE_OPTIONS_FILE " have changed.");
-	if (error != NULL)
-		add(&t->found, CONDITION_START_WOULD_FAIL, "", error);
+	if (!starts)
+		add(&t->found, failure, "", error);
 	for (size_t i = 0; i < next.unread.n; i++)
 		add(&t->found, CONDITION_FILE_NOT_READ, next.unread.item[i],
 		    "The agent reads only files that end in .json or .hcl, "
 		    "and no subdirectories.");
 	free(error);
 	config_clear(&next);
+	return starts;
 }
 
 /* A failed reload stays until its files change, and while a start fails too. */
@@ -226,18 +249,13 @@ run_trial(struct parent *p)
 {
 	struct next_start	*n = p->next_start;
 	struct trial		 t = { .parent = p };
-	struct finding		*failure;
 
 	if (n->reload_error != NULL && config_stamp(&p->cfg) == n->reload_stamp)
 		add(&t.found, CONDITION_RELOAD_FAILED, "", n->reload_error);
 	else if (config_can_reread(&p->cfg)) {
 		build_args(&t);
-		try_start(&t);
-		failure = find(&t.found, CONDITION_START_WOULD_FAIL, "");
-		if (failure == NULL)
+		if (try_start(&t))
 			str_set(&n->reload_error, NULL);
-		else if (n->reload_error != NULL)
-			failure->kind = CONDITION_RELOAD_FAILED;
 	}
 	replace_findings(n, t.found);
 	strs_clear(&t.args);
@@ -355,6 +373,8 @@ next_start_loaded(struct parent *p, const char *error)
 	str_set(&n->reload_error, error);
 	if (error != NULL)
 		n->reload_stamp = config_stamp(&p->cfg);
+	else
+		n->sources_stamp = config_sources_stamp(&p->cfg);
 	n->stamp = 0;
 }
 

@@ -191,10 +191,12 @@ bool config_listens_on(const struct listen_vec *, enum socket_kind,
  * directory or of certificates, or there is one more or less.
  */
 uint64_t config_stamp(const struct config *);
-/* Returns false if it was read from a pipe or a device. */
-bool config_can_reread(const struct config *);
-/* The same for one file, which need not exist. */
+/* This number covers only the configuration files and their directories. */
+uint64_t config_sources_stamp(const struct config *);
+/* This number covers one file, which need not exist. */
 uint64_t config_file_stamp(const char *path);
+/* Returns false if the configuration was read from a pipe or a device. */
+bool config_can_reread(const struct config *);
 /*
  * A line for each certificate that is about to expire; past: or has.  Returns
  * when the first of all ends, as certs_expiring().

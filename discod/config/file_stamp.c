@@ -116,6 +116,19 @@ config_can_reread(const struct config *c)
 }
 
 uint64_t
+config_sources_stamp(const struct config *c)
+{
+	struct strs paths = { 0 };
+	uint64_t stamp = FNV_BASIS;
+
+	source_paths(c, &paths);
+	for (size_t i = 0; i < paths.n; i++)
+		add_path(&stamp, paths.item[i]);
+	strs_clear(&paths);
+	return stamp;
+}
+
+uint64_t
 config_stamp(const struct config *c)
 {
 	static const enum key keys[] = {
@@ -124,14 +137,9 @@ config_stamp(const struct config *c)
 		KEY_HTTPS_CA_FILE, KEY_HTTPS_CA_PATH, KEY_HTTPS_CERT,
 		KEY_HTTPS_KEY
 	};
-	struct strs paths = { 0 };
-	uint64_t stamp = FNV_BASIS;
+	uint64_t stamp = config_sources_stamp(c);
 	size_t i;
 
-	source_paths(c, &paths);
-	for (i = 0; i < paths.n; i++)
-		add_path(&stamp, paths.item[i]);
-	strs_clear(&paths);
 	for (i = 0; i < NELEM(keys); i++)
 		if (v_str(c->values, keys[i]) != NULL)
 			add_path(&stamp, v_str(c->values, keys[i]));
