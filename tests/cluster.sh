@@ -166,7 +166,7 @@ cluster_up() {
 	    EXTERNAL_TOKEN=$(new_token external-checks 'service_prefix "" { policy = "write" }
 	        node_prefix "" { policy = "read" } node_prefix "ext" { policy = "write" }') ||
 	    { fail "DNS, containers and external checks get their permissions"; finish; }
-	for n in node2 node3; do enroll $n -server; done
+	for n in ${SERVERS#node1}; do enroll "$n" -server; done
 	for n in $CLIENTS; do configure_client "$n"; enroll "$n"; done
 	eventually "the cluster is healthy" cluster_healthy || finish
 }
