@@ -32,7 +32,7 @@ def use_service_mesh(cluster, rng):
     # The procedure can be drawn again, and then begins without an intention.
     admin.run("discoctl intention delete front back")
     for host in caller, callee:
-        host.run("rm /etc/disco/service-*.json")
+        host.run("rm /etc/disco/service-*.json && rm -f /etc/disco/services-mesh.json")
         host.systemctl("restart")
 
 
