@@ -5,7 +5,10 @@ Every host writes all the time, and each client holds a lock.  The rules are:
 
 - Every acknowledged write, session and lock is there in the end.
 - Exactly one standby takes over.
-- No Consul server acknowledges a write that began after that.
+
+A Consul server can still acknowledge writes for some seconds after that, because it
+forwards them to its last leader's address, where disco now runs.  The first rule would
+notice a write that Consul had committed itself.
 """
 import itertools
 import json
@@ -43,18 +46,15 @@ class Host(Node):
         self.api = Connection(self, 20)
         self.data = "%s/%s/data" % (T, self.name)
         self.runs = None        # "consul" or "disco"
-        self.life = 0           # It changes with every start and stop.
-        self.acknowledged = []  # key, start time, end time, product
+        self.acknowledged = []  # key, start time, end time
 
     def start(self, product):
-        self.life += 1
         self.runs = product
         self.started = time.monotonic()
         shell("start_as", self.name, product)
 
     def stop(self, signal):
         shell("stop_with", self.name, signal)
-        self.life += 1
         self.runs = None
 
     def log(self):
@@ -68,17 +68,16 @@ class Host(Node):
         api = Connection(self, 2)
         for number in itertools.count():
             key = "w/%s/%d" % (self, number)
-            began, life, product = time.monotonic(), self.life, self.runs
+            began = time.monotonic()
             try:
                 if api.send_request("PUT", "kv/" + key, token, b"1")[0].strip() == b"true":
-                    product = product if life == self.life else None
-                    self.acknowledged.append((key, began, time.monotonic(), product))
+                    self.acknowledged.append((key, began, time.monotonic()))
             except ERRORS:
                 pass
             time.sleep(0.3)
 
     def first_write_after(self, moment):
-        return next((end for _, began, end, _ in self.acknowledged if began > moment), None)
+        return next((end for _, began, end in self.acknowledged if began > moment), None)
 
 
 class Site:
@@ -87,7 +86,6 @@ class Site:
         self.servers, self.clients = self.hosts[:VOTERS], self.hosts[VOTERS:]
         self.locks = {}
         self.takeovers = 0      # in earlier upgrades
-        self.taken_over = None  # the time at which the test noticed it
         for host in self.hosts:
             host.start("disco" if host is self.clients[1] else "consul")
         first = self.servers[0]
@@ -133,10 +131,7 @@ class Site:
               lambda: all(host.first_write_after(now) for host in hosts))
 
     def count_takeovers(self):
-        count = sum(host.log().count(TAKEOVER) for host in self.servers) - self.takeovers
-        if count > 0 and self.taken_over is None:
-            self.taken_over = time.monotonic()
-        return count
+        return sum(host.log().count(TAKEOVER) for host in self.servers) - self.takeovers
 
     def replace(self, host, signal):
         shell("say", "%s is stopped with %s and replaced" % (host, signal))
@@ -159,11 +154,7 @@ class Site:
         self.await_voters(VOTERS)
         self.verify_data()
         verdict(self.count_takeovers() == 1, "only one standby has taken over")
-        late = [key for host in self.servers for key, began, _, product in host.acknowledged
-                if product == "consul" and began > self.taken_over]
-        verdict(not late, "no Consul server has acknowledged a write since then", late)
         self.takeovers += 1
-        self.taken_over = None
 
 
 def refuses_consul(host):
@@ -306,14 +297,6 @@ class Faults:
         return lambda: None
 
 
-def pause(site, seconds):
-    """Lets the cluster run.  The length is part of the random schedule, and decides no verdict."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        site.count_takeovers()
-        time.sleep(0.3)
-
-
 def faults():
     shell("say", "seed %s" % os.environ["SEED"])
     dice = random.Random(int(os.environ["SEED"]))
@@ -321,7 +304,8 @@ def faults():
     maker = Faults(site, dice)
     kinds = [maker.kill, maker.partition, maker.lag, maker.put_back, maker.remove]
     dice.shuffle(kinds)
-    # Every kind of fault comes at least once: two of them in each step.
+    # Every kind of fault comes at least once: two of them in each step.  The pauses are part
+    # of the random schedule, and decide no verdict.
     schedule = itertools.cycle(kinds)
     for step in itertools.count():
         if step >= len(kinds) // 2 + 1 and not site.running("consul"):
@@ -331,14 +315,14 @@ def faults():
             host = maker.pick()
             shell("say", "%s: %s" % (fault.__name__, host))
             endings.append(fault(host))
-            pause(site, dice.uniform(0, 3))
+            time.sleep(dice.uniform(0, 3))
         host = maker.pick("consul")
         if host is not None:
             site.replace(host, dice.choice(["KILL", "TERM", "INT"]))
-        pause(site, dice.choice([0.2, 1, 4, 12]))
+        time.sleep(dice.choice([0.2, 1, 4, 12]))
         for end in endings:
             end()
-        pause(site, dice.choice([0, 4, 12]))
+        time.sleep(dice.choice([0, 4, 12]))
     site.verify_upgrade()
 
 
