@@ -98,7 +98,7 @@ socket_file_bind(const char *path, unsigned mode, const char *service)
 	if ((fd = socket(AF_UNIX, SOCKET_TYPE, 0)) == -1)
 		return -1;
 	/* is_abandoned() must be able to connect. */
-	mode = (mode & ACCESSPERMS) | S_IRUSR | S_IWUSR;
+	mode = (mode & SOCKET_FILE_MODE_MAX) | S_IRUSR | S_IWUSR;
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
 	    fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) == 0)
 		return fd;

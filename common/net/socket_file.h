@@ -8,6 +8,8 @@
 #ifndef COMMON_NET_SOCKET_FILE_H
 #define COMMON_NET_SOCKET_FILE_H
 
+#define SOCKET_FILE_MODE_MAX	0777
+
 /*
  * Returns a socket that does not block, and on which the caller has yet to call
  * listen(2).  Otherwise it returns -1 and sets errno.

@@ -1,7 +1,6 @@
 /*
  * Translation of the catalog's structs into a sidecar's; see describe.h.
  */
-#include <sys/stat.h>
 #include <sys/un.h>
 
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/net/socket_file.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/gate_rules.h"
@@ -106,7 +106,7 @@ socket_path_of(const struct json *given, uint64_t *mode)
 
 	*mode = strtoull(str_or(digits, DEFAULT_SOCKET_MODE), &end, OCTAL);
 	if (*path == '\0' || *path == '@' || *end != '\0' ||
-	    *mode > ACCESSPERMS ||
+	    *mode > SOCKET_FILE_MODE_MAX ||
 	    strlen(path) + 1 >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
 		return NULL;
 	xasprintf(&absolute, "%s%s", *path == '/' ? "" : "/", path);
