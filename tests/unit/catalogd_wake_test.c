@@ -249,10 +249,8 @@ restore(struct stage *t, const struct wbuf *snapshot)
 static void
 settle(struct stage *t)
 {
-	while (!TAILQ_EMPTY(&t->w.srv->list[CALL_QUEUED])) {
-		ev_timer_set(t->w.limit, 0);
-		ev_run(t->w.ev);
-	}
+	while (!TAILQ_EMPTY(&t->w.srv->list[CALL_QUEUED]))
+		world_run(&t->w, 0);
 }
 
 static struct server_call *

@@ -13,8 +13,6 @@
 #include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
 
-#define TURNS_MIN 10
-
 /* ---- the surroundings ---- */
 
 static void
@@ -171,18 +169,18 @@ void
 world_run(struct world *w, uint64_t ms)
 {
 	uint64_t	 now = ev_hrtime() / NS_PER_MS, end = now + ms;
-	int		 i;
 
 	do {
 		ev_timer_set(w->limit, end - now);
 		ev_run(w->ev);
 		now = ev_hrtime() / NS_PER_MS;
 	} while (now < end);
-	/* On a busy machine that may have been a single turn. */
-	for (i = 0; i < TURNS_MIN; i++) {
-		ev_timer_set(w->limit, 0);
-		ev_run(w->ev);
-	}
+	/*
+	 * That may have been a single turn, in which libuv 1.45 and later run
+	 * only the timers.  unit_loop() also polls the descriptors.
+	 */
+	while (unit_loop(w->ev, 0))
+		continue;
 }
 
 void
