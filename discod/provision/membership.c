@@ -139,11 +139,18 @@ check_create(const char *data_dir, const struct control_request *q,
     const struct holdings *h, bool *reached)
 {
 	char *digest = read_secure_file(data_dir, BACKUP_FILE);
+	bool same_backup = !str_empty(q->backup) && digest != NULL &&
+	    strcmp(digest, str_or(q->digest, "")) == 0;
 
-	*reached = h->closed && h->log && (str_empty(q->backup) ||
-	    (digest != NULL && strcmp(digest, str_or(q->digest, "")) == 0));
 	free(digest);
+	*reached = h->closed && h->log && (str_empty(q->backup) || same_backup);
 	if (*reached || h->unfinished || q->force || !h->secure)
+		return NULL;
+	/*
+	 * The restore was interrupted.  The host may know of servers, because
+	 * clients with the backup's gossip key still report the lost ones.
+	 */
+	if (same_backup && !h->log)
 		return NULL;
 	if (!h->closed)
 		return "this host's cluster is being secured; finish that "
