@@ -355,11 +355,16 @@ def sessions(t):
 
 
 def events(t):
-    """More than the 256 that an agent keeps."""
+    """More than the 256 that an agent keeps.  Gossip delivers a burst in any order."""
+    def listed(event):
+        return event["ID"] in str(t.must("GET", "event/list"))
+
+    first = t.must("PUT", "event/fire/ads-0")
+    until(lambda: listed(first), "the first event has arrived")
     names = t.rng.randint(1, 4)
     for i in range(300):
-        last = t.must("PUT", f"event/fire/ads-{i % names}", "p" * 300)
-    until(lambda: last["ID"] in str(t.must("GET", "event/list")), "the last event has arrived")
+        t.must("PUT", f"event/fire/ads-{i % names}", "p" * 300)
+    until(lambda: not listed(first), "the later events have evicted the first")
 
 
 def leases(t):
