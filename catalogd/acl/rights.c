@@ -144,6 +144,16 @@ rights_free(struct rights *r)
 	free(r);
 }
 
+static struct acl *
+new_down_acl(const char *policy)
+{
+	if (strcmp(policy, "allow") == 0)
+		return acl_new("", NULL, 0, ACL_DEFAULT_ALLOW);
+	if (strcmp(policy, "deny") == 0)
+		return acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	return acl_new_unresolved();
+}
+
 void
 rights_configure(struct rights *r, const struct conf_agent *agent,
     const struct conf_acl *conf)
@@ -156,8 +166,7 @@ rights_configure(struct rights *r, const struct conf_agent *agent,
 	    agent->primary_datacenter);
 	r->server = agent->server;
 	acl_drop(r->down);
-	r->down = acl_new("", NULL, 0, strcmp(str_or(conf->down_policy, ""),
-	    "allow") == 0 ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY);
+	r->down = new_down_acl(str_or(conf->down_policy, ""));
 	acl_drop(r->master);
 	r->master = rights_make_master(r);
 	invalidate_all(r);

@@ -452,6 +452,21 @@ acl_new_manager(const char *accessor)
 }
 
 struct acl *
+acl_new_unresolved(void)
+{
+	struct acl	*a = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+
+	a->unresolved = true;
+	return a;
+}
+
+bool
+acl_is_unresolved(const struct acl *a)
+{
+	return a->unresolved;
+}
+
+struct acl *
 acl_hold(const struct acl *a)
 {
 	struct acl	*mine = (struct acl *)(uintptr_t)a;

@@ -97,6 +97,9 @@ struct acl *acl_new(const char *accessor, const struct acl_part *, size_t n,
     enum acl_default);
 /* For everything, ACLs included: the management policy; or ACLs are off. */
 struct acl *acl_new_manager(const char *accessor);
+/* Denies everything, for a token that no server could resolve. */
+struct acl *acl_new_unresolved(void);
+bool acl_is_unresolved(const struct acl *);
 struct acl *acl_hold(const struct acl *);
 void acl_drop(const struct acl *);		/* NULL is none */
 const char *acl_accessor(const struct acl *);	/* "" is nobody's */

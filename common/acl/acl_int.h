@@ -45,6 +45,7 @@ struct acl {
 	unsigned		 refs;
 	enum acl_default	 otherwise;
 	bool			 manager;
+	bool			 unresolved;
 	bool			 capitals;	/* a part has folded rules */
 	char			*accessor;
 	size_t			 nparts;

@@ -421,6 +421,19 @@ renew(struct leaf_wait *w, uint64_t now)
 
 /* ---- the method ---- */
 
+/*
+ * A sidecar takes a denial for a revocation, and closes its connections.  That
+ * must not happen just because the agent has restarted and has no server yet.
+ */
+static int
+refuse(struct api_request *r)
+{
+	if (acl_is_unresolved(r->acl))
+		return def_error(&r->err, CALL_FAILED,
+		    "cannot check the token, because no server responds");
+	return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
+}
+
 /* Until there is another, or the caller's time is up. */
 static bool
 leaf_over(void *arg, uint64_t now)
@@ -473,7 +486,7 @@ leaf_answer(void *arg, uint64_t now)
 		api_answer(&r, &issued_cert_schema, &l->issued);
 		return;
 	}
-	(void)def_error(&r.err, CALL_DENIED, ERR_PERMISSION_DENIED);
+	(void)refuse(&r);
 	api_error(&r);
 }
 
@@ -506,7 +519,7 @@ on_agent_leaf(struct api_request *r)
 		return def_error(&r->err, CALL_FAILED,
 		    "URI must be either service or agent");
 	if (!acl_allows(r->acl, ACL_SERVICE, MAY_WRITE, q->service))
-		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
+		return refuse(r);
 	l = leaf_find(r->api, q->service, secret);
 	leaf_touch(r->api, l, r->now);
 	leaf_check_clock(r->api, l, r->now);
