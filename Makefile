@@ -282,13 +282,14 @@ CHOSEN	 = $(filter $(foreach t,$(shell tests/run -n $(BUILD) $(TESTS)), \
 check: deps-test users
 	$(MAKE) -j$(JOBS) all $(CHOSEN) $(JUDGE) $(BENCH)
 	tests/run $(BUILD) $(TESTS)
-check-changed: deps-all
+check-changed: deps-test
+	sets=$$(tests/changed -d $(BASE)) && { $(DEPS) test $$sets || [ "$$(id -u)" -ne 0 ]; }
 	tests=$$(tests/changed $(BASE)) && $(MAKE) check TESTS="$$tests"
 check-all: deps-all
 	$(MAKE) check TESTS=all
 
 $(CHECKS): check-%:
-	tests/run $(BUILD) $*
+	tests/run $(BUILD) $*/
 check-unit: $(UNIT)
 check-fuzz: $(FUZZ)
 check-sim: $(SIM)
