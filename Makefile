@@ -198,6 +198,7 @@ $(1): $(1).o $(call helpers,$(call folder,$(1))) $(call libs,$(call folder,$(1))
 endef
 $(foreach t,$(UNIT),$(eval $(call test_rules,$(t))))
 $(BUILD)/tests/unit/catalogd_ports_test: $(BUILD)/checkd/mesh_guard.o
+$(filter %_durable_test,$(UNIT)): $(BUILD)/tests/unit/forgetful_disk.o
 $(BUILD)/tests/unit/catalogd%.o $(BUILD)/tests/fuzz/catalogd%.o: CFLAGS_tests = $(RAFT_CFLAGS)
 # Optimizing the tests' own code would take longer than it saves.
 $(BUILD)/tests/unit/%.o: CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE

@@ -302,6 +302,7 @@ reserve_make(struct log_files *f)
 		return;
 	if (fstat(fd, &st) == 0 && st.st_size < RESERVE_BYTES) {
 		(void)write_zeros(fd, RESERVE_BYTES, 0);
+		/* This is optional, because the file holds no data. */
 		(void)fdatasync(fd);
 	}
 	close(fd);
@@ -343,7 +344,10 @@ write_meta(struct log_files *f, const uint8_t *p, size_t len)
 	    unlinkat(f->dirfd, RESERVE, 0) == -1)
 		return error;
 	f->reserve_due = true;
-	/* Some file systems release the blocks only with the next commit. */
+	/*
+	 * Some file systems release the blocks only with the next commit.  This
+	 * sync is optional for durability.
+	 */
 	(void)fsync(f->dirfd);
 	return file_write_atomic(f->meta_path, p, len, 0600) == 0 ? 0 : errno;
 }
