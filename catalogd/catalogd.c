@@ -44,6 +44,7 @@
 #include "common/base/rng.h"
 #include "common/net/capacity.h"
 #include "common/privsep/helper.h"
+#include "common/snapshot/log_outline.h"
 #include "common/snapshot/raft_dir.h"
 
 #define DEREGISTER_MS	3000	/* how long a leave waits to deregister */
@@ -854,6 +855,8 @@ main(int argc, char **argv)
 	libcrypto_init();
 	if (argc > 1 && strcmp(argv[1], "-save") == 0)
 		return save_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], LOG_OUTLINE_ARG) == 0)
+		return save_outline_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], TAKEOVER_EXAMINE_ARG) == 0)
 		return examine_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], ERRAND_ARG) == 0)

@@ -5,8 +5,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "catalogd/raft/raft_look.h"
 #include "catalogd/server/server.h"
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
@@ -56,5 +59,33 @@ save_main(int argc, char **argv)
 	free(log);
 	free(shown);
 	ev_free(ev);
+	return rc == -1;
+}
+
+int
+save_outline_main(int argc, char **argv)
+{
+	struct log_outline	 outline;
+	struct wbuf		 w;
+	const char		*dir;
+	char			 err[1024], *log;
+	int			 rc;
+
+	if (argc < 3)
+		return 1;
+	log_set_level(LOG_L_ERR);
+	dir = confine(argv[2], argc > 3 ? argv[3] : NULL, err, sizeof(err));
+	if (dir == NULL)
+		return 1;
+	xasprintf(&log, "%s/raft", dir);
+	rc = replica_outline(log, &outline);
+	free(log);
+	if (rc == -1)
+		return 1;
+	wb_init(&w, 0);
+	wb_u64(&w, outline.conf_index);
+	wb_u8(&w, outline.votes_alone);
+	rc = fd_write_all(STDOUT_FILENO, w.p, w.len);
+	wb_free(&w);
 	return rc == -1;
 }

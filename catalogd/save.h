@@ -1,5 +1,6 @@
 /*
- * catalogd as a program that writes a backup and ends (discod -save).
+ * catalogd as a program that reads a stopped server's log, and writes a backup
+ * (discod -save) or an outline of it.
  */
 #ifndef CATALOGD_SAVE_H
 #define CATALOGD_SAVE_H
@@ -10,5 +11,7 @@
  * one line on standard error if it is not 0.
  */
 int save_main(int argc, char **argv);
+/* Takes the same arguments, and prints a log_outline.  It reports no errors. */
+int save_outline_main(int argc, char **argv);
 
 #endif

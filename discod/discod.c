@@ -18,6 +18,7 @@
 #include "discod/auto_reload.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
+#include "discod/consul_guard.h"
 #include "discod/control.h"
 #include "discod/dirs.h"
 #include "discod/discod_imsg.h"
@@ -50,6 +51,7 @@
 static void
 undo(struct parent *p)
 {
+	consul_guard_end(p);
 	control_note_failure(p);
 	listen_close(p);
 	dirs_remove(p);
@@ -162,6 +164,7 @@ import_consul(struct parent *p)
 	struct provision	 pv = programs_provision(p);
 	char			*why;
 
+	consul_guard_check(p);
 	takeover_find_state(&p->cfg);
 	takeover_init(p);
 	if ((why = takeover(&pv)) != NULL)
@@ -281,11 +284,13 @@ main(int argc, char **argv)
 	    !standby_has_log(&p);
 	p.join_pending = p.log_pending || p.cfg.gossip.start_join.n > 0 ||
 	    p.cfg.gossip.start_join_wan.n > 0;
+	consul_guard_begin(&p);
 	kids_start(&p);
 	ev_run(p.ev);
 
 	secure_finish_worker(&p);
 	founding_abort(&p);
+	consul_guard_end(&p);
 	log_info(LOG_STOPPED "%d", p.exit_status);
 	if (p.waiter != -1)
 		sinks_flush(&p);

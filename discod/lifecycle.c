@@ -26,6 +26,7 @@
 #include "common/privsep/agent_log.h"
 #include "common/privsep/control.h"
 #include "discod/children.h"
+#include "discod/consul_guard.h"
 #include "discod/control.h"
 #include "discod/founding.h"
 #include "discod/lifecycle.h"
@@ -63,6 +64,7 @@ suite_check_ready(struct parent *p)
 	p->phase = SUITE_RUNNING;
 	ev_timer_stop(p->timer);
 	founding_commit(p);
+	consul_guard_commit(p);
 	control_commit(p);
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);

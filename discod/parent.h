@@ -163,6 +163,9 @@ struct parent {
 	/* founding.c */
 	bool			 servers_seen;	/* by a server without a log */
 
+	/* consul_guard.c */
+	bool			 import_fenced;	/* the import is unfinished */
+
 	/* standby.c */
 	bool			 standby;	/* runs as a client for now */
 	bool			 was_standby;	/* since this process began */

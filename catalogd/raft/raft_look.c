@@ -7,7 +7,9 @@
 #include <stdio.h>
 
 #include "catalogd/raft/raft.h"
+#include "catalogd/raft/raft_core.h"
 #include "catalogd/raft/raft_disk.h"
+#include "catalogd/raft/raft_look.h"
 
 static uint64_t
 carry_out(const struct disk_found *f, const struct replica_ops *ops,
@@ -50,4 +52,33 @@ replica_look(const char *dir, const char *shown,
 	disk_found_clear(&found);
 	disk_close(d);
 	return index;
+}
+
+int
+replica_outline(const char *dir, struct log_outline *outline)
+{
+	struct disk_found f;
+	struct disk *d;
+	const uint8_t *conf = NULL;
+	size_t len = 0;
+	char err[256];
+
+	if ((d = disk_look(dir, dir, &f, err, sizeof(err))) == NULL)
+		return -1;
+	outline->conf_index = 0;
+	if (f.has_snapshot) {
+		outline->conf_index = f.snapshot.conf_index;
+		conf = f.snapshot.conf;
+		len = f.snapshot.conf_len;
+	}
+	for (size_t i = 0; i < f.n; i++)
+		if (f.entry[i].type == RAFT_CHANGE) {
+			conf = f.entry[i].p;
+			len = f.entry[i].len;
+		}
+	outline->votes_alone = conf != NULL &&
+	    rcore_votes_alone(conf, len, f.meta.id);
+	disk_found_clear(&f);
+	disk_close(d);
+	return 0;
 }

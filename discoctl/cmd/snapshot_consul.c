@@ -18,9 +18,8 @@
  * All of it is made under another name, and becomes raft/ when it is complete;
  * what was there before stays, as raft.1 and so on.
  *
- * After a takeover, or with several servers, disco's log is renamed too.  The
- * next rolling upgrade would otherwise revive the old cluster, and the standbys
- * would join it.  The fence against Consul is removed last.
+ * The log of a stopped disco server is renamed too, or the next switch would
+ * continue with that outdated state.  The fence against Consul is removed last.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -183,8 +182,6 @@ lock_disco_out(struct work *w)
 	w->fence = fence_path(w->dir);
 	if (access(w->fence, F_OK) == -1)
 		str_set(&w->fence, NULL);
-	if (w->fence == NULL && !w->follow && w->servers.n <= 1)
-		return 0;
 	if ((w->lock = open(w->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
 		return failed(w->dir);
 	w->retire = flock(w->lock, LOCK_EX | LOCK_NB) == 0 ||

@@ -221,45 +221,14 @@ take(const struct provision *p, int data, int mine, const char *name,
 	return c.why;
 }
 
-/* When was any file in that directory written last? */
-static time_t
-last_write(const char *path)
-{
-	struct dirent	*e;
-	struct stat	 st;
-	time_t		 last = 0;
-	DIR		*d;
-
-	if ((d = opendir(path)) == NULL)
-		return 0;
-	while ((e = readdir(d)) != NULL)
-		if (!is_dot(e->d_name) && fstatat(dirfd(d), e->d_name, &st,
-		    AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime > last)
-			last = st.st_mtime;
-	closedir(d);
-	return last;
-}
-
-static void
-warn_older(struct config *c, const char *theirs, const char *ours)
-{
-	char	*text;
-
-	xasprintf(&text, "data_dir: Consul has written to %s since disco last "
-	    "ran here; this server continues with disco's older state. To use "
-	    "Consul's state, stop the agent and move %s away", theirs, ours);
-	strs_add(&c->warnings, text);
-	free(text);
-}
-
 /*
  * A server on a Consul server's directory begins with its state, unless it was
- * told what to begin with, or has a log: that counts, also if it is the older.
+ * told what to begin with, or has a log.
  */
 void
 takeover_find_state(struct config *c)
 {
-	char		*theirs, *catalog, *ours;
+	char		*theirs, *catalog;
 	struct stat	 st;
 
 	if (c->data_dir == NULL)
@@ -270,24 +239,18 @@ takeover_find_state(struct config *c)
 		xasprintf(&theirs, "%s/raft/wal", c->data_dir);
 	}
 	xasprintf(&catalog, "%s/%s", c->data_dir, dirs_name(PROC_CATALOGD));
-	xasprintf(&ours, "%s/raft", catalog);
 	/* A directory that was prepared for Consul must not look empty. */
-	if (stat(theirs, &st) == -1 && !replica_dir_has_log(catalog)) {
+	if (stat(theirs, &st) == -1) {
 		free(theirs);
 		xasprintf(&theirs, "%s/raft/snapshots", c->data_dir);
 	}
-	if (!c->agent.server || stat(theirs, &st) == -1)
-		;
-	else if (!replica_dir_has_log(catalog) && c->restore == NULL) {
+	if (c->agent.server && c->restore == NULL && stat(theirs, &st) == 0 &&
+	    !replica_dir_has_log(catalog)) {
 		c->restore = xstrdup(c->data_dir);
 		c->restore_found = true;
-	} else if (replica_dir_has_log(catalog) &&
-	    (S_ISDIR(st.st_mode) ? last_write(theirs) : st.st_mtime) >
-	    last_write(ours))
-		warn_older(c, theirs, ours);
+	}
 	free(theirs);
 	free(catalog);
-	free(ours);
 }
 
 char *

@@ -10,8 +10,7 @@
 
 /*
  * On a server that has no Raft log yet, sets the configuration's restore source
- * to Consul's Raft data if there is any.  If the server has a log and Consul's
- * is newer, adds a warning to the configuration instead.
+ * to Consul's Raft data if there is any.
  */
 void takeover_find_state(struct config *);
 

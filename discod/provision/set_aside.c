@@ -27,12 +27,13 @@
 #define DIR_FLAGS	(O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
 /*
- * In the order in which they move.  Consul writes "raft" and the tokens.  The
- * last is the evidence of the earlier cluster, which a second call needs.
+ * In the order in which they move.  Consul writes "raft" and the tokens, and
+ * "mdb" is the fence of that log.  The last is the evidence of the earlier
+ * cluster, which a second call needs.
  */
 static const char *const top_level[] = {
-	"raft", "node-id", "serf", "dns", "auto-config.json", API_TOKENS_FILE,
-	"secure"
+	"raft", "mdb", "node-id", "serf", "dns", "auto-config.json",
+	API_TOKENS_FILE, "secure"
 };
 
 struct move {
