@@ -328,9 +328,12 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
 	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure net/downgrade-secure \
 	    net/previous-responses lifecycle
+	RELEASE=245f359f tests/run $(BUILD) net/upgrade-secure net/downgrade-secure \
+	    lifecycle
 	RELEASE=219c8352 tests/run $(BUILD) net/upgrade-secure lifecycle
 	tests/of-release $(BUILD) previous
 	tests/of-release $(BUILD) earlier
+	tests/of-release $(BUILD) 245f359f
 	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules
 	SEED=$$(date +%s) N=3000 tests/run $(BUILD) interop/differential
 
