@@ -45,6 +45,21 @@ found_cmp(const struct found *a, const struct found *b)
 RB_GENERATE_INTERNAL(found_tree, found, entry, found_cmp,
     static __attribute__((unused)))
 
+struct found *
+rights_entry_from(struct rights *r, const uint8_t *digest)
+{
+	struct found	key;
+
+	memcpy(key.digest, digest, DIGEST_LEN);
+	return RB_NFIND(found_tree, &r->found, &key);
+}
+
+struct found *
+rights_entry_next(struct found *f)
+{
+	return RB_NEXT(found_tree, &f->rights->found, f);
+}
+
 /* ---- life ---- */
 
 struct rights *
@@ -79,6 +94,15 @@ set_queue(struct found *f, struct found_queue *q)
 }
 
 static void
+forget_secret(struct found *f)
+{
+	if (f->secret != NULL)
+		explicit_bzero(f->secret, strlen(f->secret));
+	free(f->secret);
+	f->secret = NULL;
+}
+
+static void
 found_free(struct found *f)
 {
 	struct rights		*r = f->rights;
@@ -92,6 +116,7 @@ found_free(struct found *f)
 	acl_drop(f->acl);
 	RB_REMOVE(found_tree, &r->found, f);
 	set_queue(f, NULL);
+	forget_secret(f);
 	free(f);
 }
 
@@ -116,6 +141,7 @@ rights_stop_asking(struct rights *r)
 {
 	struct found	*f;
 
+	rights_check_stop(r);
 	RB_FOREACH(f, found_tree, &r->found)
 		if (f->ask != NULL) {
 			ask_cancel(f->ask);
@@ -130,6 +156,7 @@ rights_free(struct rights *r)
 
 	if (r == NULL)
 		return;
+	rights_check_stop(r);
 	while ((f = RB_ROOT(&r->found)) != NULL)
 		found_free(f);
 	acl_cache_free(r->shared);
@@ -170,6 +197,7 @@ rights_configure(struct rights *r, const struct conf_agent *agent,
 	acl_drop(r->master);
 	r->master = rights_make_master(r);
 	invalidate_all(r);
+	rights_check_reconfigure(r);
 }
 
 bool
@@ -259,6 +287,8 @@ set(struct found *f, const struct acl *acl, const char *why)
 	f->down = false;
 	if (acl != NULL)
 		admit(f, &f->rights->valid);
+	else
+		forget_secret(f);
 }
 
 /* Records that the token no longer exists.  The next caller checks again. */
@@ -458,6 +488,15 @@ rights_version(const struct rights *r, const struct acl_token *t)
 	return rights_stamp(t, &src);
 }
 
+uint64_t
+rights_fingerprint(const struct rights *r, const struct acl_token *t)
+{
+	const struct sources	src = { r->ops.role, r->ops.policy,
+				    r->ops.arg };
+
+	return rights_fingerprint_of(t, &src);
+}
+
 const struct acl *
 rights_manager(const struct rights *r)
 {
@@ -466,12 +505,9 @@ rights_manager(const struct rights *r)
 
 /* ---- waiting for servers ---- */
 
-/*
- * Returns how long a resolved token is cached.  That is a little less than the
- * TTL, which leaves time to act on a revocation before the TTL is over.
- */
-static uint64_t
-lasts_ms(const struct rights *r)
+/* A little less than the TTL leaves time to act on a revocation within it. */
+uint64_t
+rights_lasts_ms(const struct rights *r)
 {
 	int64_t	ns = r->conf.token_ttl;
 
@@ -493,7 +529,7 @@ lasts_ms(const struct rights *r)
 static uint64_t
 result_lasts_ms(const struct found *f)
 {
-	uint64_t	most = lasts_ms(f->rights);
+	uint64_t	most = rights_lasts_ms(f->rights);
 	uint64_t	ms = (ev_now(f->rights->ev) - f->missing_ms) / 2;
 
 	if (ms < MISSING_MIN_MS)
@@ -508,6 +544,7 @@ go_on_without(struct found *f)
 	uint64_t	now = ev_now(f->rights->ev);
 
 	f->refresh_ms = now + FOLLOW_RETRY_MS;
+	f->checked = 0;
 	if (f->background)
 		return;
 	f->down = !is_extended(f);
@@ -524,6 +561,9 @@ set_resolved(struct found *f, const struct acl *acl, const char *why,
 {
 	uint64_t	now = ev_now(f->rights->ev), ms;
 
+	if (f->acl != NULL && acl == NULL)
+		log_debug("acl: token %s is no longer valid",
+		    acl_accessor(f->acl));
 	set(f, acl, why);
 	ms = result_lasts_ms(f);
 	f->expires_ns = expires_ns;
@@ -581,6 +621,18 @@ rights_silent(struct rights *r, bool silent)
 		wake_waiters(f);
 		f->notifying = false;
 	}
+}
+
+void
+rights_confirmed(struct found *f, const char *secret, uint64_t fingerprint)
+{
+	if (f->secret == NULL || f->fingerprint != fingerprint)
+		f->checked = 0;
+	if (f->secret == NULL)
+		f->secret = xstrdup(secret);
+	f->fingerprint = fingerprint;
+	f->resolved_ms = ev_now(f->rights->ev);
+	rights_check_start(f->rights);
 }
 
 void

@@ -116,6 +116,12 @@ bool rights_tables_decide(const struct rights *, const struct acl_token *);
  * one of that token's roles or policies, changes.  It parses no rules.
  */
 uint64_t rights_version(const struct rights *, const struct acl_token *);
+/*
+ * On a server: returns a digest of the token's secret, version, roles and
+ * policies.  Unlike rights_version(), it is equal in all datacenters and on all
+ * architectures, so an agent can compute it from the results of a lookup.
+ */
+uint64_t rights_fingerprint(const struct rights *, const struct acl_token *);
 /* The right to do everything, lent: of root on this node (CALL_ADMIN). */
 const struct acl *rights_manager(const struct rights *);
 

@@ -148,6 +148,8 @@ make(struct ask *a)
 {
 	const struct sources	 src = { role_of, policy_of, a };
 
+	rights_confirmed(a->found, a->secret,
+	    rights_fingerprint_of(a->token.acl, &src));
 	end(a, rights_make(a->found->rights, a->token.acl, &src), NULL);
 }
 

@@ -3,6 +3,7 @@
  *
  *	rights.c	the door, and the memory of what was found
  *	rights_ask.c	asking servers about a token
+ *	rights_check.c	the periodic check of cached tokens
  *	rights_make.c	from a token, its roles and policies to a struct acl
  */
 #ifndef CATALOGD_ACL_RIGHTS_I_H
@@ -39,6 +40,11 @@ struct found {
 	uint64_t		 refresh_ms;	/* rights_follow() asks then */
 	uint64_t		 used_ms;
 	uint64_t		 missing_ms;	/* first time of "not found" */
+	/* These are set once a server has confirmed the token. */
+	char			*secret;
+	uint64_t		 fingerprint;	/* see rights_fingerprint() */
+	uint64_t		 resolved_ms;	/* of the last lookup */
+	uint64_t		 checked;	/* see rights_check.c; 0: due */
 	bool			 notifying;	/* its waiters are being called */
 	bool			 down;		/* the down policy overrides acl */
 	bool			 background;	/* no caller waits for the ask */
@@ -84,6 +90,7 @@ struct rights {
 	const struct acl	*manager;	/* also while ACLs are off */
 	const struct acl	*down;		/* nobody could be asked */
 	const struct acl	*master;	/* the agent master's */
+	struct rights_check	*check;		/* or NULL */
 	struct last_digest	 last;
 	struct refuser		 refuser[REFUSERS_MAX];
 };
@@ -101,6 +108,9 @@ const struct acl *rights_make(const struct rights *, const struct acl_token *,
     const struct sources *);
 /* Another number when one of the rows is another that its rights are made of. */
 uint64_t rights_stamp(const struct acl_token *, const struct sources *);
+/* Like rights_fingerprint(), for rows from any source. */
+uint64_t rights_fingerprint_of(const struct acl_token *,
+    const struct sources *);
 /* What the agent master token may: all with this agent, and read nodes. */
 const struct acl *rights_make_master(const struct rights *);
 enum acl_default rights_default(const struct rights *);
@@ -111,7 +121,23 @@ enum acl_default rights_default(const struct rights *);
 struct ask *ask_start(struct found *, const char *secret);
 void ask_cancel(struct ask *);
 
+/* ---- rights_check.c ---- */
+
+/* Schedules a round, unless one is scheduled or running. */
+void rights_check_start(struct rights *);
+/* Applies a new TTL. */
+void rights_check_reconfigure(struct rights *);
+void rights_check_stop(struct rights *);
+
 /* ---- rights.c ---- */
+
+/* Returns how long a resolved token is cached. */
+uint64_t rights_lasts_ms(const struct rights *);
+/* These iterate in the order of the digests, and return NULL at the end. */
+struct found *rights_entry_from(struct rights *, const uint8_t *digest);
+struct found *rights_entry_next(struct found *);
+/* Records what a lookup has found, just before rights_asked(). */
+void rights_confirmed(struct found *, const char *secret, uint64_t fingerprint);
 
 /*
  * The end of an ask.  acl: taken; NULL: why, a constant, or NULL when no server

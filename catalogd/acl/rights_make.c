@@ -205,6 +205,48 @@ rights_stamp(const struct acl_token *t, const struct sources *src)
 	return h;
 }
 
+static void
+put_policy_hashes(struct wbuf *w, const struct acl_link_vec *links,
+    const struct sources *src)
+{
+	const struct acl_policy	*p;
+
+	for (size_t i = 0; i < links->n; i++) {
+		p = src->policy(str_or(links->item[i].id, ""), src->arg);
+		if (p != NULL)
+			wb_bytes(w, p->hash.p, p->hash.n);
+	}
+}
+
+/* A replicated policy or role has the same hash, but another index. */
+uint64_t
+rights_fingerprint_of(const struct acl_token *t, const struct sources *src)
+{
+	const struct acl_role	*r;
+	struct wbuf		 w;
+	uint8_t			 digest[DIGEST_SHA256_LEN];
+	uint64_t		 n = 0;
+
+	wb_init(&w, 0);
+	wb_printf(&w, "%s %llu ", str_or(t->secret, ""),
+	    (unsigned long long)t->modify_index);
+	wb_bytes(&w, t->hash.p, t->hash.n);
+	put_policy_hashes(&w, &t->policies, src);
+	for (size_t i = 0; i < t->roles.n; i++) {
+		r = src->role(str_or(t->roles.item[i].id, ""), src->arg);
+		if (r == NULL)
+			continue;
+		wb_bytes(&w, r->hash.p, r->hash.n);
+		put_policy_hashes(&w, &r->policies, src);
+	}
+	digest_sha256(w.p, w.len, digest);
+	explicit_bzero(w.p, w.len);
+	wb_free(&w);
+	for (size_t i = 0; i < sizeof(n); i++)
+		n = n << 8 | digest[i];
+	return n;
+}
+
 enum acl_default
 rights_default(const struct rights *r)
 {

@@ -215,9 +215,18 @@ SCHEMA_DECLARE(acl_auth_methods_delete, ACL_AUTH_METHODS_DELETE)
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(acl_bootstrap_request, ACL_BOOTSTRAP_REQUEST)
 
+/* A token as an agent has cached it; see rights_fingerprint(). */
+#define ACL_CHECK_MAX	128	/* in one request */
+#define ACL_TOKEN_CHECK(F, T)						\
+	F(T, STR, , accessor, "AccessorID", 0, NULL)			\
+	F(T, UINT, , fingerprint, "Fingerprint", 0, NULL)
+SCHEMA_DECLARE(acl_token_check, ACL_TOKEN_CHECK)
+
 /*
  * TokenIDType is "secret" or "accessor".  DiscoAsStored omits the links to
- * synthetic policies; see catalogd/server/acl/templated.h.
+ * synthetic policies; see catalogd/server/acl/templated.h.  With DiscoCheck,
+ * the index also covers policies and roles, and DiscoChanged has a byte for
+ * each of DiscoCached, which is 0 if that token is unchanged.
  */
 #define ACL_TOKEN_GET(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
@@ -225,6 +234,9 @@ SCHEMA_DECLARE(acl_bootstrap_request, ACL_BOOTSTRAP_REQUEST)
 	F(T, STR, , id_type, "TokenIDType", 0, NULL)			\
 	F(T, BOOL, , expanded, "Expanded", S_OPT|S_OMIT, NULL)		\
 	F(T, BOOL, , as_stored, "DiscoAsStored", S_OPT|S_OMIT, NULL)	\
+	F(T, BOOL, , check, "DiscoCheck", S_OPT|S_OMIT, NULL)		\
+	F(T, LIST, acl_token_check, cached, "DiscoCached",		\
+	    S_OPT|S_OMIT, NULL)						\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(acl_token_get, ACL_TOKEN_GET)
 /* What a request with Expanded gets in addition to the token. */
@@ -242,6 +254,7 @@ SCHEMA_DECLARE(acl_token_get, ACL_TOKEN_GET)
 	F(T, PTR, acl_token, acl, "Token", 0, NULL)			\
 	F(T, BOOL, , redacted, "Redacted", 0, NULL)			\
 	F(T, STR, , source_dc, "SourceDatacenter", 0, NULL)		\
+	F(T, BYTES, , changed, "DiscoChanged", S_OPT|S_NOJSON, NULL)	\
 	ACL_EXPANSION(F, T)						\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(acl_token_answer, ACL_TOKEN_ANSWER)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/rights.h"
+#include "catalogd/acl/rights_i.h"
 #include "common/acl/acl_int.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -32,7 +32,11 @@ struct bench {
 	unsigned		 asked, woken;
 	uint64_t		 changed;
 	int64_t			 wall_ns;
+	bool			 old;		/* it ignores DiscoCheck */
+	unsigned		 checks, listed; /* such calls, their tokens */
 	/* the call under way */
+	uint8_t			 flags[ACL_CHECK_MAX];
+	size_t			 nflags;
 	char			 method[48];
 	call_fn			*fn;
 	void			*arg;
@@ -45,6 +49,8 @@ answer_token(struct bench *b, struct wbuf *w)
 
 	a.source_dc = S("dc1");
 	a.known_leader = !b->cut_off;
+	a.index = b->changed;
+	a.changed = (struct bytes){ b->flags, b->nflags, b->nflags > 0 };
 	schema_encode(&acl_token_answer_schema, &a, w);
 }
 
@@ -86,16 +92,35 @@ on_soon(void *arg)
 	wb_free(&w);
 }
 
+static const struct acl_role	*own_role(const char *, void *);
+static const struct acl_policy	*own_policy(const char *, void *);
+
+static void
+check_cached(struct bench *b, const struct acl_token_check_vec *cached)
+{
+	const struct sources	src = { own_role, own_policy, b };
+
+	b->checks++;
+	b->listed += cached->n;
+	for (size_t i = 0; i < cached->n && !b->old; i++)
+		b->flags[b->nflags++] = !b->known ||
+		    cached->item[i].fingerprint !=
+		    rights_fingerprint_of(&b->token, &src);
+}
+
 static void *
 call(const char *method, struct schema *s, const void *body, uint64_t ms,
     call_fn *fn, void *fn_arg, void *route)
 {
-	struct bench	*b = route;
+	const struct acl_token_get	*get = body;
+	struct bench			*b = route;
 
-	(void)s;
-	(void)body;
 	(void)ms;
-	b->asked++;
+	b->nflags = 0;
+	if (s == &acl_token_get_schema && get->check)
+		check_cached(b, &get->cached);
+	else
+		b->asked++;
 	snprintf(b->method, sizeof(b->method), "%s", method);
 	b->fn = fn;
 	b->arg = fn_arg;
@@ -893,7 +918,85 @@ START_TEST(a_new_token_outlasts_a_short_silence)
 }
 END_TEST
 
+/* ---- idle tokens ---- */
+
+#define TTL_MS	4000
+
+static void
+setup_idle(struct bench *b, bool old)
+{
+	unit_clock_start();
+	setup(b, false, "extend-cache");
+	b->old = old;
+	b->conf.token_ttl = TTL_MS * NS_PER_MS;
+	rights_configure(b->rights, &b->agent, &b->conf);
+}
+
+START_TEST(an_outage_does_not_undo_the_revocation_of_an_idle_token)
+{
+	uint8_t			 hash[] = { 1 };
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup_idle(&b, false);
+	for (int old = 0; old <= 1; old++) {
+		b.old = old;
+		b.known = true;
+		b.error = NULL;
+		b.policy.rules = S("key_prefix \"a\" { policy = \"read\" }");
+		b.policy.hash.n = 0;
+		pass(&b, TTL_MS);
+		ck_assert(reads(&b, "the-secret", "a"));
+		pass(&b, 2 * TTL_MS);
+		b.policy.rules = S("key_prefix \"b\" { policy = \"read\" }");
+		b.policy.hash = (struct bytes){ hash, sizeof(hash), true };
+		b.changed += !old;
+		pass(&b, TTL_MS);
+		b.error = "No known Consul servers";
+		ck_assert(reads(&b, "the-secret", "b"));
+		ck_assert(!reads(&b, "the-secret", "a"));
+		b.error = NULL;
+		b.known = false;
+		b.changed++;
+		pass(&b, TTL_MS);
+		b.error = "No known Consul servers";
+		ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	}
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(idle_tokens_cost_no_lookups)
+{
+	const unsigned	n = 2 * ACL_CHECK_MAX + 1;
+	struct bench	b;
+
+	setup_idle(&b, false);
+	b.conf.token_ttl = 3600 * NS_PER_S;
+	rights_configure(b.rights, &b.agent, &b.conf);
+	for (unsigned i = 0; i < n; i++)
+		acl_drop(find_numbered(&b, "many", i));
+	b.conf.token_ttl = TTL_MS * NS_PER_MS;
+	rights_configure(b.rights, &b.agent, &b.conf);
+	b.asked = 0;
+	pass(&b, TTL_MS);
+	ck_assert_uint_eq(b.listed, n);
+	b.checks = 0;
+	pass(&b, 2 * TTL_MS);
+	ck_assert_uint_le(b.checks, 3);
+	ck_assert_uint_eq(b.listed, n);
+	/* Another token has changed. */
+	b.changed++;
+	pass(&b, 2 * TTL_MS);
+	ck_assert_uint_eq(b.listed, 2 * n);
+	ck_assert_uint_eq(b.asked, 0);
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_rights",
+    an_outage_does_not_undo_the_revocation_of_an_idle_token,
+    idle_tokens_cost_no_lookups,
     silence_releases_only_cached_tokens_and_the_lookup_continues,
     a_new_token_outlasts_a_short_silence,
     identities_stay_out_of_the_shared_policy,

@@ -216,12 +216,14 @@ acl_token_read_depends(struct server *srv, const void *arg, struct depends *d)
 	uint64_t policies = store_index(srv->store)->acl_policies;
 	uint64_t roles = store_index(srv->store)->acl_roles;
 
-	if (by_accessor(req)) {
+	if (req->check)
+		tokens_depends(srv, req, d);
+	else if (by_accessor(req)) {
 		d->index = store_index(srv->store)->acl_tokens;
 		depends_on(d, WATCH_ACL_TOKENS, req->id);
 	} else
 		acl_depends_on_secret(srv, req->id, d);
-	if (!req->expanded)
+	if (!req->expanded && !req->check)
 		return;
 	depends_on(d, WATCH_ACL_POLICIES, "");
 	depends_on(d, WATCH_ACL_ROLES, "");
@@ -289,6 +291,25 @@ show_token(const struct server *srv, const struct acl_token_get *req,
 		templated_add_links(&t->templated, &a->acl->policies);
 }
 
+/* A fingerprint covers the secret, so only its holder learns anything here. */
+static void
+check_cached(const struct server *srv, const struct acl_token_check_vec *cached,
+    struct bytes *changed)
+{
+	const struct acl_token *t;
+	uint8_t flags[ACL_CHECK_MAX];
+
+	if (srv->rights == NULL || cached->n == 0 || cached->n > ACL_CHECK_MAX)
+		return;
+	for (size_t i = 0; i < cached->n; i++) {
+		t = store_acl_accessor(srv->store,
+		    str_or(cached->item[i].accessor, ""));
+		flags[i] = t == NULL || rights_fingerprint(srv->rights, t) !=
+		    cached->item[i].fingerprint;
+	}
+	bytes_set(changed, flags, cached->n);
+}
+
 static void
 acl_token_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
@@ -306,6 +327,8 @@ acl_token_read_read(struct server *srv, const void *arg,
 	if (t != NULL && !acl_expired(t))
 		show_token(srv, req, t, !by_accessor(req) || sees_secrets(r),
 		    &a);
+	if (req->check)
+		check_cached(srv, &req->cached, &a.changed);
 	str_set(&a.source_dc, req->datacenter);
 	META_PUT(&a, meta);
 	reply_schema(r, &acl_token_answer_schema, &a);
