@@ -16,6 +16,7 @@
 #include "catalogd/link_calls.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/views/health.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
@@ -35,6 +36,8 @@ struct link_call {
 	struct service_request	*old;
 	/* A server with a leader has just sent that response. */
 	bool			 led;
+	/* If this is not 0, an older response is requested from the leader. */
+	int64_t			 max_stale_ns;
 	/* This is the number of the response that the caller already has. */
 	uint64_t		 known;
 	struct ev_timer		*timer;		/* delays the cached response */
@@ -268,6 +271,13 @@ on_link_answer(enum call_status status, const char *error,
 	uint32_t		 id = c->id;
 	uint64_t		 known = c->known;
 
+	if (status == CALL_OK && c->max_stale_ns > 0 &&
+	    query_last_contact_ns(body, len) > c->max_stale_ns) {
+		c->call = NULL;
+		query_ask_leader(c->body, c->len);
+		start(c, c->method, &c->head, c->body, c->len);
+		return;
+	}
 	if (c->old != NULL && take_old(c, status, error, body, len))
 		return;
 	if (c->acl != NULL && status == CALL_DENIED)
@@ -472,10 +482,15 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	}
 	choose_server(c, m, head, body, len);
 	note_old(c, m, head, body, len);
+	if (c->peer == PROC_APID && m->read &&
+	    (c->max_stale_ns = query_max_stale_ns(body, len)) > 0)
+		keep_request(c, m, head, body, len);
 	if (release(c))
 		return;
 	wb_init(&w, 0);
-	if (c->old != NULL && all->frozen) {
+	/* A request that was too stale must stay with the leader. */
+	if (c->old != NULL && all->frozen &&
+	    c->max_stale_ns == c->old->max_stale_duration) {
 		health_at_once(c->old, &w);
 		body = w.p;
 		len = w.len;

@@ -11,6 +11,7 @@
 #include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
+#include "common/response/instance_match.h"
 #include "common/types/names.h"
 
 #define ANSWERS_MAX	128
@@ -118,7 +119,8 @@ write_key(const struct service_request *q, struct wbuf *key)
 	bare.min_query_index = 0;
 	bare.history_id = bare.acl_version = 0;
 	bare.max_query_time = 0;
-	bare.max_stale_duration = 0;
+	bare.max_stale_duration = bare.stale_if_error = 0;
+	bare.allow_stale = bare.use_cache = false;
 	wb_init(key, 0);
 	schema_encode_lean(&service_request_schema, &bare, key);
 }
@@ -278,18 +280,79 @@ health_prune(struct health *h, uint64_t now, uint64_t max_ms,
 }
 
 static bool
+may_read(const struct acl *acl, const struct check_service_node *n)
+{
+	return acl == NULL ||
+	    (acl_allows(acl, ACL_NODE, MAY_READ, n->node.node) &&
+	    acl_allows(acl, ACL_SERVICE, MAY_READ, n->service.service));
+}
+
+static bool
 may_read_all(const struct acl *acl, const struct check_service_node_vec *v)
 {
-	const struct check_service_node	*n;
-	size_t				 i;
-
-	for (i = 0; acl != NULL && i < v->n; i++) {
-		n = &v->item[i];
-		if (!acl_allows(acl, ACL_NODE, MAY_READ, n->node.node) ||
-		    !acl_allows(acl, ACL_SERVICE, MAY_READ, n->service.service))
+	for (size_t i = 0; i < v->n; i++)
+		if (!may_read(acl, &v->item[i]))
 			return false;
-	}
 	return true;
+}
+
+/* ---- newer rows ---- */
+
+struct renewal {
+	const struct service_request	*request;
+	const struct acl		*acl;
+	struct check_service_node_vec	*nodes;
+};
+
+static void
+add_row(const struct list_row *row, void *arg)
+{
+	const struct renewal		*r = arg;
+	struct check_service_node	 n;
+
+	if (schema_decode_all(&check_service_node_schema, row->data, row->len,
+	    &n, NULL) == -1)
+		return;
+	if (may_read(r->acl, &n) && tags_match(&n.service.tags, r->request) &&
+	    node_meta_matches(&n.node, &r->request->node_meta_filters))
+		*(struct check_service_node *)VEC_ADD(r->nodes) = n;
+	else
+		schema_clear(&check_service_node_schema, &n);
+}
+
+/*
+ * Replaces a saved response, and its decoded form, with the list of DNS if that
+ * is newer.  An instance that DNS may not read stays as it was.
+ */
+static void
+renew(struct health *h, struct old *o, const struct service_request *q,
+    const struct health_known *k, struct indexed_check_service_nodes *a)
+{
+	struct renewal	r = { q, k->acl, &a->nodes };
+	size_t		kept = 0;
+
+	if (k->list.index <= a->index || !is_ours(h, q) || q->connect ||
+	    q->ingress || !str_empty(q->filter) || !str_empty(q->source.node))
+		return;
+	for (size_t i = 0; i < a->nodes.n; i++)
+		if (may_read(k->list.acl, &a->nodes.item[i]))
+			schema_clear(&check_service_node_schema,
+			    &a->nodes.item[i]);
+		else
+			a->nodes.item[kept++] = a->nodes.item[i];
+	a->nodes.n = kept;
+	k->list.each_row(k->list.reader, add_row, &r);
+	a->index = k->list.index;
+	/* The instances that were kept are as old as before. */
+	if (kept == 0) {
+		o->at = k->list.at_ms;
+		a->last_contact = k->list.lag_ns;
+	}
+	h->bytes -= o->body.len;
+	wb_reset(&o->body);
+	schema_encode(&indexed_check_service_nodes_schema, a, &o->body);
+	h->bytes += o->body.len;
+	weigh(h, o);
 }
 
 /* ---- answers ---- */
@@ -548,10 +611,14 @@ begin(struct health *h, const struct service_request *q,
 {
 	struct wbuf	 key;
 	struct old	*o;
+	int64_t		 bound_ns = q->max_stale_duration > 0 ?
+			    q->max_stale_duration : INT64_MAX;
 
 	write_key(q, &key);
 	o = find(h, &key, k->now);
+	/* The age of a view is unknown, but at most max_ms. */
 	if ((o == NULL || o->body.len == 0) && is_ours(h, q) && max_ms > 0 &&
+	    max_ms <= (uint64_t)(bound_ns / NS_PER_MS) &&
 	    k->overlay.mode == OVERLAY_ALONE && begin_with_view(q, k, a))
 		return get(h, q, &key, k->now);
 	wb_free(&key);
@@ -565,8 +632,12 @@ begin(struct health *h, const struct service_request *q,
 		old_free(h, o);
 		return NULL;
 	}
+	renew(h, o, q, k, a);
 	a->last_contact += (int64_t)(k->now - o->at) * NS_PER_MS;
-	return o;
+	if (a->last_contact <= bound_ns)
+		return o;
+	schema_clear(&indexed_check_service_nodes_schema, a);
+	return NULL;
 }
 
 enum health_found

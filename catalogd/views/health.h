@@ -12,6 +12,7 @@
 #ifndef CATALOGD_HEALTH_H
 #define CATALOGD_HEALTH_H
 
+#include "catalogd/mirror/list.h"
 #include "catalogd/views/overlay.h"
 #include "common/acl/acl.h"
 #include "common/types/rpc.h"
@@ -26,11 +27,22 @@ bool health_takes_old(const struct service_request *);
 /* Writes the request so that it waits neither for news nor for a leader. */
 void health_at_once(const struct service_request *, struct wbuf *);
 
+/* The list that DNS follows, which may be newer than a saved response. */
+struct health_list {
+	uint64_t			 index;	/* 0: there is no list */
+	uint64_t			 at_ms;	/* its last confirmation */
+	int64_t				 lag_ns; /* LastContact at that time */
+	const struct acl		*acl;	/* of DNS; NULL allows all */
+	const struct list_reader	*reader;
+	void	(*each_row)(const struct list_reader *, list_row_fn *, void *);
+};
+
 /* What this agent knows of the service. */
 struct health_known {
 	struct overlay		 overlay;
 	const struct msg_view	*view;	/* DNS has it, for a question that was
 					   never asked; or NULL */
+	struct health_list	 list;
 	uint64_t		 now;
 	/*
 	 * The token's current permissions, borrowed; NULL allows everything.  A
@@ -49,7 +61,7 @@ enum health_found {
 	HEALTH_SAME,		/* agents know no better */
 	HEALTH_CORRECTED
 };
-/* Writes the last answer. */
+/* Writes the last answer, unless it is older than the request allows. */
 enum health_found health_last(struct health *, const struct service_request *,
     const struct health_known *, uint64_t max_ms, struct wbuf *out);
 /* Drops the answers for the token and the datacenter of this request. */

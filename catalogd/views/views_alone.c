@@ -303,7 +303,12 @@ views_last_answer(struct views *vs, const struct service_request *q, bool led,
 {
 	struct health_known	k = known_for(vs, q, led);
 	enum token_state	state;
+	const struct view	*v;
 
+	v = find(vs, VIEW_SERVICE, q->service_name, NULL);
+	if (!led && v != NULL &&
+	    vs->ops.token(NULL, &k.list.acl, vs->ops.arg) == TOKEN_VALID)
+		instances_lend(v->instances, &k.list);
 	state = vs->ops.token(k.overlay.token, &k.acl, vs->ops.arg);
 	if (state == TOKEN_DENIED)
 		return HEALTH_DENIED;

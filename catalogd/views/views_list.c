@@ -10,6 +10,7 @@
 
 #include "catalogd/views/views_i.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 
 struct row {
 	RB_ENTRY(row)		 entry;
@@ -34,6 +35,9 @@ struct instances {
 	char			*error;		/* while the list has failed */
 	uint64_t		 index;
 	uint64_t		 not_before_ms;	/* for the next message */
+	uint64_t		 confirmed_ms;	/* of the last current() */
+	int64_t			 lag_ns;	/* its LastContact */
+	bool			 intact;	/* the rows are those of index */
 	bool			 due;		/* it is in the queue */
 	bool			 confirmed;	/* no row since current() */
 	bool			 whole;		/* changes are not tracked */
@@ -286,7 +290,7 @@ on_row(const struct list_row *from, void *arg)
 	struct instances	*s = arg;
 	struct row		*r;
 
-	s->confirmed = false;
+	s->confirmed = s->intact = false;
 	if (s->whole)
 		return;
 	r = row_get(s, from);
@@ -310,6 +314,9 @@ on_current(const struct query_meta *meta, void *arg)
 	uint64_t		 now_ms = vs->ops.now(vs->ops.arg);
 	uint64_t		 index = meta->index > 0 ? meta->index : 1;
 
+	s->intact = true;
+	s->confirmed_ms = now_ms;
+	s->lag_ns = meta->last_contact;
 	if (s->confirmed && index == s->index)
 		return;
 	s->confirmed = true;
@@ -341,6 +348,8 @@ on_failed(enum call_status status, const char *error, void *arg)
 	(void)status;
 	start_over(s);
 	str_set(&s->error, str_or(error, "no response"));
+	if (err_is_denial(s->error))
+		s->intact = false;
 	view_check_token(s->vs, s->view, s->error);
 	view_failed(s->vs, s->view, s->error);
 }
@@ -376,10 +385,23 @@ instances_restart(struct instances *s)
 
 	start_over(s);
 	str_set(&s->error, NULL);
+	s->intact = false;
 	/* In this order, the list keeps its copy if the token is the same. */
 	s->reader = follow(s);
 	s->vs->ops.unfollow(old);
 	s->vs->ops.refresh(s->reader);
+}
+
+void
+instances_lend(const struct instances *s, struct health_list *list)
+{
+	if (s == NULL || !s->intact)
+		return;
+	list->index = s->index;
+	list->at_ms = s->confirmed_ms;
+	list->lag_ns = s->lag_ns;
+	list->reader = s->reader;
+	list->each_row = s->vs->ops.each_row;
 }
 
 struct instances *

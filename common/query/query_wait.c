@@ -154,6 +154,31 @@ query_went_back(const uint8_t *request, size_t len, const uint8_t *response,
 	return find_field(&r, "Index") && mp_get_uint(&r) < seen && rb_ok(&r);
 }
 
+static int64_t
+duration_field(const uint8_t *map, size_t len, const char *name)
+{
+	struct rbuf	r;
+
+	rb_init(&r, map, len);
+	return find_field(&r, name) ? mp_get_int(&r) : 0;
+}
+
+int64_t
+query_max_stale_ns(const uint8_t *request, size_t len)
+{
+	struct rbuf	r;
+	int64_t		ns = duration_field(request, len, "MaxStaleDuration");
+
+	rb_init(&r, request, len);
+	return ns > 0 && find_field(&r, STALE_KEY) && mp_get_bool(&r) ? ns : 0;
+}
+
+int64_t
+query_last_contact_ns(const uint8_t *response, size_t len)
+{
+	return duration_field(response, len, "LastContact");
+}
+
 /* Sets a boolean to false or an integer to zero, and keeps its length. */
 static void
 zero_field(uint8_t *request, size_t len, const char *name, uint8_t one_byte)

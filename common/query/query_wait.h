@@ -60,6 +60,10 @@ void query_wait_limit(uint8_t *request, size_t *len, int64_t max_ns);
  */
 bool query_went_back(const uint8_t *request, size_t len,
     const uint8_t *response, size_t response_len);
+/* Returns the MaxStaleDuration of a stale request, or 0 if it has no bound. */
+int64_t query_max_stale_ns(const uint8_t *request, size_t len);
+/* Returns the LastContact of a response, or 0. */
+int64_t query_last_contact_ns(const uint8_t *response, size_t len);
 /* Changes a request in place, so that the leader responds without waiting. */
 void query_ask_leader(uint8_t *request, size_t len);
 

@@ -197,6 +197,92 @@ START_TEST(last_answer_follows_gossip_and_says_how_old_it_is)
 }
 END_TEST
 
+START_TEST(max_stale_bounds_the_age_of_an_answer)
+{
+	struct msg_view	v = { 0 };
+	struct asking	s;
+
+	setup(&s);
+	s.q.max_stale_duration = 2 * NS_PER_S;
+	s.k.view = &v;
+	ck_assert_int_eq(count(&s), -1);	/* its age is unknown */
+	server_says(&s, "passing");
+	s.k.now += 2000;
+	ck_assert_int_eq(count(&s), 2);
+	s.k.now++;
+	ck_assert_int_eq(count(&s), -1);
+	s.q.max_stale_duration = 0;
+	ck_assert_int_eq(count(&s), 2);
+	teardown(&s);
+}
+END_TEST
+
+/* The list of DNS has n2 and n3, on port 82. */
+static void
+each_row(const struct list_reader *reader, list_row_fn *fn, void *arg)
+{
+	struct indexed_check_service_nodes	a = { 0 };
+	struct wbuf				w;
+
+	(void)reader;
+	add_instance(&a, "n2");
+	add_instance(&a, "n3");
+	for (size_t i = 0; i < a.nodes.n; i++) {
+		a.nodes.item[i].service.port = 82;
+		wb_init(&w, 0);
+		schema_encode(&check_service_node_schema, &a.nodes.item[i], &w);
+		fn(&(struct list_row){ .data = w.p, .len = w.len }, arg);
+		wb_free(&w);
+	}
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+}
+
+static const struct acl *
+all_but_node(const char *node)
+{
+	struct acl_part		 part = { .name = "test" };
+	const struct acl	*acl;
+	char			*text, *why = NULL;
+
+	xasprintf(&text, "node \"%s\" { policy = \"deny\" }", node);
+	part.rules = acl_rules_parse(text, ACL_SYNTAX_CURRENT, &why);
+	acl = acl_new("", &part, 1, ACL_DEFAULT_ALLOW);
+	acl_rules_drop(part.rules);
+	free(text);
+	return acl;
+}
+
+START_TEST(newer_list_replaces_what_both_tokens_may_read)
+{
+	struct asking	s;
+
+	setup(&s);
+	server_says(&s, "passing");
+	s.k.now = 3000;
+	s.k.list = (struct health_list){
+		.index = 7, .at_ms = 2000, .each_row = each_row
+	};
+	ck_assert_int_eq(count(&s), 2);
+	ck_assert_int_eq(s.a.nodes.item[1].service.port, 80);
+	s.k.list.index = 8;
+	ck_assert_int_eq(count(&s), 2);
+	ck_assert_str_eq(s.a.nodes.item[1].node.node, "n3");
+	ck_assert_uint_eq(s.a.index, 8);
+	ck_assert_int_eq(s.a.last_contact, NS_PER_S);
+
+	server_says(&s, "passing");
+	s.k.list.acl = all_but_node("n1");
+	s.k.acl = all_but_node("n3");
+	ck_assert_int_eq(count(&s), 2);
+	ck_assert_str_eq(s.a.nodes.item[0].node.node, "n1");
+	ck_assert_str_eq(s.a.nodes.item[1].node.node, "n2");
+	ck_assert_int_eq(s.a.nodes.item[1].service.port, 82);
+	acl_drop(s.k.list.acl);
+	acl_drop(s.k.acl);
+	teardown(&s);
+}
+END_TEST
+
 START_TEST(agents_tell_of_theirs_and_other_datacenters_stay)
 {
 	struct asking	s;
@@ -387,6 +473,8 @@ START_TEST(token_evicts_only_its_own_answers)
 END_TEST
 
 UNIT_MAIN("catalogd_health",
+    max_stale_bounds_the_age_of_an_answer,
+    newer_list_replaces_what_both_tokens_may_read,
     idle_answers_go_before_those_of_the_largest_token,
     token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,

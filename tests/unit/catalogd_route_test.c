@@ -200,6 +200,52 @@ START_TEST(client_sends_to_any_server_and_passes_the_answer_on)
 }
 END_TEST
 
+static void
+respond_with_lag(struct bench *b, int64_t lag_ns)
+{
+	struct query_meta	meta = { .last_contact = lag_ns };
+	struct wbuf		w;
+
+	wb_init(&w, 0);
+	schema_encode(&query_meta_schema, &meta, &w);
+	call_answer(b->rpcd.ipc, b->rpcd.id, w.p, w.len);
+	wb_free(&w);
+	unit_await(b->ev);
+}
+
+START_TEST(response_beyond_max_stale_is_requested_from_the_leader)
+{
+	char			method[] = "Catalog.ListNodes";
+	struct query_head	q = { .allow_stale = true,
+				    .max_stale_duration = 5000 };
+	struct bench		b;
+	struct wbuf		w;
+
+	setup(&b);
+	wb_init(&w, 0);
+	schema_encode(&msg_call_schema, &(struct msg_call){ .method = method },
+	    &w);
+	schema_encode(&query_head_schema, &q, &w);
+	ipc_send(b.apid.ipc, IMSG_CALL, 5, w.p, w.len, -1);
+	unit_await(b.ev);
+	respond_with_lag(&b, 5000);
+	ck_assert_int_eq(b.apid.n, 1);
+
+	ipc_send(b.apid.ipc, IMSG_CALL, 6, w.p, w.len, -1);
+	unit_await(b.ev);
+	respond_with_lag(&b, 5001);
+	ck_assert_int_eq(b.apid.n, 1);
+	ck_assert_int_eq(schema_decode_all(&query_head_schema, b.rpcd.body.p,
+	    b.rpcd.body.len, &q, NULL), 0);
+	ck_assert(!q.allow_stale);
+	respond_with_lag(&b, 0);
+	ck_assert_int_eq(b.apid.n, 2);
+	schema_clear(&query_head_schema, &q);
+	wb_free(&w);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(cancel_reaches_rpcd_and_the_late_answer_nobody)
 {
 	struct bench	 b;
@@ -310,6 +356,7 @@ START_TEST(end_of_a_link_ends_its_calls)
 END_TEST
 
 UNIT_MAIN("catalogd_route",
+    response_beyond_max_stale_is_requested_from_the_leader,
     client_sends_to_any_server_and_passes_the_answer_on,
     cancel_reaches_rpcd_and_the_late_answer_nobody,
     network_calls_nothing_on_a_client,
