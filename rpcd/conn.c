@@ -398,10 +398,14 @@ void
 conn_drop(struct conn *conn, const char *why)
 {
 	log_info("server %s: connection closed: %s", conn->id.name, why);
-	if (conn->mux == NULL)
+	if (conn->mux == NULL) {
 		conn_end(conn, POOL_DIAL, why);
-	else
-		conn_end(conn, POOL_LOST, "EOF");
+		return;
+	}
+	/* The kernel would otherwise deliver failed writes after a partition. */
+	if (!TAILQ_EMPTY(&conn->calls))
+		stream_reset_on_close(conn->stream, true);
+	conn_end(conn, POOL_LOST, "EOF");
 }
 
 static void

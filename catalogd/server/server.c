@@ -173,6 +173,8 @@ on_established(bool established, void *arg)
 
 	if (established)
 		srv->leader_ns = ev_wall_ns();
+	else
+		calls_deposed(srv);
 	claims_reset(srv);
 	level_set_established(srv);
 	snapshot_set_established(srv, established);

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/state.h"
 #include "common/model/definition.h"
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
@@ -62,6 +64,47 @@ START_TEST(without_a_leader_calls_are_held_then_refused)
 	await(&a);
 	ck_assert_int_eq(a.status, CALL_OK);
 	answer_clear(&a);
+	world_clear(&w);
+}
+END_TEST
+
+/* Returns true if a write of that client is refused instead of being held. */
+static bool
+refuses_write(struct world *w, uint64_t client)
+{
+	struct dc_request q = { .datacenter = DC };
+	struct server_call *c;
+	struct answer a;
+	bool refused;
+
+	c = begin(w, "Catalog.Deregister", &dc_request_schema, &q, &a);
+	c->client = client;
+	while (!a.there && c->state != CALL_HELD)
+		world_run(w, 1);
+	if ((refused = a.there))
+		ck_assert_str_eq(a.error, "No cluster leader");
+	else
+		server_call_cancel(c);
+	answer_clear(&a);
+	return refused;
+}
+
+START_TEST(paused_or_deposed_server_keeps_no_write_for_the_next_leader)
+{
+	struct world w;
+
+	unit_clock_start();
+	world_init(&w, "");
+	w.agent.bootstrap = false;
+	world_start(&w);
+	ck_assert(!refuses_write(&w, 1));
+	calls_deposed(w.srv);
+	ck_assert(refuses_write(&w, 1));
+	ck_assert(!refuses_write(&w, 0));	/* from this node */
+	world_run(&w, 5000);
+	ck_assert(!refuses_write(&w, 1));
+	w.srv->awake_ms -= 7000;
+	ck_assert(refuses_write(&w, 1));
 	world_clear(&w);
 }
 END_TEST
@@ -461,6 +504,7 @@ START_TEST(event_is_fired_under_its_name)
 END_TEST
 
 UNIT_MAIN("catalogd_server",
+    paused_or_deposed_server_keeps_no_write_for_the_next_leader,
     single_server_leads,
     without_a_leader_calls_are_held_then_refused,
     leaving_server_answers_no_leader_at_once,

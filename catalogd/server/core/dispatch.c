@@ -52,6 +52,9 @@
 #define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
 #define LONG_TURN_NS (50 * NS_PER_MS)	/* the other classes have the next */
 #define LOST_INDEX_MS 1000	/* see block_ms() */
+#define PULSE_MS 1000
+#define PAUSE_MS 3000		/* a longer gap between pulses is a pause */
+#define DOUBT_MS 2000		/* to read what arrived during a pause */
 #define CLIENT_API UINT64_MAX	/* all callers of this node's HTTP API */
 
 /* ---- running one ---- */
@@ -205,6 +208,40 @@ may_be_stale(const struct server_call *c)
 	    !needs_leader_for_index(c);
 }
 
+static void
+notice_pause(struct server *srv)
+{
+	uint64_t now = ev_now(srv->ev);
+
+	if (now - srv->awake_ms > PAUSE_MS)
+		srv->doubt_ms = now + DOUBT_MS;
+	srv->awake_ms = now;
+}
+
+static void
+on_pulse(void *arg)
+{
+	struct server *srv = arg;
+
+	notice_pause(srv);
+	ev_timer_set(srv->pulse, PULSE_MS);
+}
+
+/*
+ * A write from another agent can wait in a socket while this server is paused.
+ * Its caller may have given up and written again, so forwarding it could undo
+ * the later write.  The signs are a gap in time and the loss of leadership; a
+ * paused virtual machine may see only the second.
+ */
+static bool
+may_be_abandoned(const struct server_call *c)
+{
+	if (c->method->read || c->from_api || c->client == 0)
+		return false;
+	notice_pause(c->srv);
+	return c->start_ms < c->srv->doubt_ms;
+}
+
 /*
  * Finds out who is to answer.  True: this server, now.  False: the call is
  * held, forwarded, or waits until leadership is confirmed.
@@ -227,7 +264,10 @@ call_here(struct server_call *c)
 			c->start_ms = ev_now(srv->ev);
 		}
 		call_shrink(c);
-		if (call_turned_away(c) || !forward_call(c))
+		/* A caller that still waits repeats it after this error. */
+		if (may_be_abandoned(c))
+			call_fail(c, ERR_NO_LEADER);
+		else if (call_turned_away(c) || !forward_call(c))
 			call_hold(c);
 		return false;
 	}
@@ -579,6 +619,12 @@ calls_turn(void *arg)
 }
 
 void
+calls_deposed(struct server *srv)
+{
+	srv->doubt_ms = ev_now(srv->ev) + DOUBT_MS;
+}
+
+void
 calls_reconsider(struct server *srv)
 {
 	struct server_call *c, *next;
@@ -649,6 +695,9 @@ dispatch_init(struct server *srv)
 	for (i = 0; i < NELEM(srv->queue); i++)
 		srv->queue[i] = limit_turns_new(LIMIT_server_calls);
 	srv->turn = ev_timer_new(srv->ev, calls_turn, srv);
+	srv->pulse = ev_timer_new(srv->ev, on_pulse, srv);
+	srv->awake_ms = ev_now(srv->ev);
+	ev_timer_set(srv->pulse, PULSE_MS);
 }
 
 void
@@ -674,6 +723,7 @@ dispatch_free(struct server *srv)
 	for (i = 0; i < NELEM(srv->queue); i++)
 		fair_queue_free(srv->queue[i]);
 	ev_timer_free(srv->turn);
+	ev_timer_free(srv->pulse);
 }
 
 struct server_call *

@@ -44,6 +44,11 @@ void dispatch_free(struct server *);
  * that waited for a leader, and those that only a leader may keep.
  */
 void calls_reconsider(struct server *);
+/*
+ * Call this when the server loses leadership.  It then refuses the writes that
+ * other agents have sent to it, instead of forwarding them.
+ */
+void calls_deposed(struct server *);
 /* Raft's callback: a quorum has confirmed all requests up to that number. */
 void calls_confirmed(uint64_t number, void *srv);
 /*

@@ -81,6 +81,11 @@ struct server {
 	size_t			 first_queue;	/* of the next turn */
 	uint64_t		 slow_from_ns;	/* QUEUE_SLOW rests until then */
 
+	/* dispatch.c: see may_be_abandoned(). */
+	struct ev_timer		*pulse;
+	uint64_t		 awake_ms;	/* when the loop last ran */
+	uint64_t		 doubt_ms;	/* earlier writes may be old */
+
 	/* The LAN gossip pool; see members.h. */
 	struct member_tree	 members;
 	struct server_member_tree server_members;
