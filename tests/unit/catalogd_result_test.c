@@ -14,6 +14,7 @@
 #include "catalogd/server/core/result.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "tests/unit/catalogd_world.h"
 
 #define KEYS	12000
@@ -252,6 +253,46 @@ START_TEST(killed_worker_fails_only_its_own_call)
 }
 END_TEST
 
+static size_t
+count_stuck(struct world *w)
+{
+	struct condition_report	report = { 0 };
+	size_t			n = 0;
+
+	conditions_list(&report, ev_now(w->ev));
+	for (size_t i = 0; i < report.conditions.n; i++)
+		n += strcmp(report.conditions.item[i].kind, "worker-stuck") == 0;
+	schema_clear(&condition_report_schema, &report);
+	return n;
+}
+
+START_TEST(stuck_workers_are_abandoned_and_reported)
+{
+	struct answer	a;
+	struct world	w;
+	pid_t		worker[2];
+
+	unit_clock_start();
+	setup(&w);
+	for (size_t i = 0; i < NELEM(worker); i++) {
+		worker[i] = await_worker(&w, begin_list(&w, &a), &a);
+		for (int s = 0; s < 40 && !a.there; s++)
+			world_run(&w, 1000);
+		ck_assert_ptr_nonnull(strstr(str_or(a.error, ""), "is stuck"));
+		answer_clear(&a);
+		ck_assert_uint_eq(count_stuck(&w), i + 1);
+	}
+	/* Their number is bounded, and one that continues ends by itself. */
+	ck_assert(results_worker_busy(w.srv));
+	ck_assert_int_eq(kill(worker[0], SIGCONT), 0);
+	ck_assert_int_eq(kill(worker[1], SIGKILL), 0);
+	while (count_stuck(&w) > 0)
+		world_run(&w, 100);
+	ck_assert(!results_worker_busy(w.srv));
+	world_clear(&w);
+}
+END_TEST
+
 /* Without a descriptor for the pipe, there can be no worker. */
 START_TEST(loop_builds_the_same_bytes_if_no_worker_starts)
 {
@@ -315,5 +356,6 @@ UNIT_MAIN("catalogd_result",
     medium_results_do_not_wait_behind_a_backlog,
     discarded_result_is_built_again,
     killed_worker_fails_only_its_own_call,
+    stuck_workers_are_abandoned_and_reported,
     loop_builds_the_same_bytes_if_no_worker_starts,
     next_version_of_a_service_needs_no_worker)

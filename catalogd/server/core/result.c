@@ -36,6 +36,7 @@
 #define SLOW_FILTER_PERCENT 60	/* of the election timeout */
 #define ALONE_FILTER_NS	(1000 * NS_PER_MS)	/* no election is at stake */
 #define LARGE_SLOTS	64
+#define STUCK_MAX	2	/* Each can hold a copy of the store. */
 
 /* A result that is being built. */
 struct build {
@@ -49,6 +50,8 @@ struct build {
 
 struct results {
 	struct result_worker	*worker;	/* or NULL */
+	struct result_worker	*stuck[STUCK_MAX];	/* abandoned ones */
+	size_t			 nstuck;
 	struct build		 build;	/* what the worker is building */
 	/* These are hashes of requests that are too large for the loop. */
 	uint64_t		 large[LARGE_SLOTS];
@@ -261,11 +264,27 @@ on_built(struct reply *r, bool large, void *arg)
 }
 
 static void
-on_worker_ended(void *arg)
+on_worker_stuck(void *arg)
 {
 	struct server	*srv = arg;
+	struct results	*all = srv->results;
 
-	srv->results->worker = NULL;
+	all->stuck[all->nstuck++] = all->worker;
+	all->worker = NULL;
+	calls_turn_soon(srv);
+}
+
+static void
+on_worker_ended(struct result_worker *w, void *arg)
+{
+	struct server	*srv = arg;
+	struct results	*all = srv->results;
+
+	if (all->worker == w)
+		all->worker = NULL;
+	for (size_t i = 0; i < all->nstuck; i++)
+		if (all->stuck[i] == w)
+			all->stuck[i] = all->stuck[--all->nstuck];
 	calls_turn_soon(srv);
 }
 
@@ -274,7 +293,7 @@ static bool
 start_worker(const struct build *b, struct reply *r)
 {
 	static const struct result_worker_ops ops = {
-		build_in_worker, on_built, on_worker_ended
+		build_in_worker, on_built, on_worker_stuck, on_worker_ended
 	};
 	struct server_call	*c = b->call;
 	struct results		*all = c->srv->results;
@@ -355,6 +374,8 @@ void
 results_free(struct server *srv)
 {
 	result_worker_free(srv->results->worker);
+	for (size_t i = 0; i < srv->results->nstuck; i++)
+		result_worker_free(srv->results->stuck[i]);
 	free(srv->results);
 }
 
@@ -368,5 +389,6 @@ results_discard(struct server *srv)
 bool
 results_worker_busy(const struct server *srv)
 {
-	return srv->results->worker != NULL;
+	return srv->results->worker != NULL ||
+	    srv->results->nstuck == STUCK_MAX;
 }

@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,8 +18,12 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
+#include "common/privsep/condition.h"
 
 #define TURN_BYTES	(256 << 10)	/* size of the pipe and of one read */
+/* Ticks are counted, so that a pause of the whole host is only one. */
+#define TICK_MS		1000
+#define STUCK_TICKS	30
 
 enum part { PART_HEAD, PART_ERROR, PART_ROWS, PART_DELTA, PART_BODY, PARTS };
 
@@ -36,6 +41,9 @@ struct result_worker {
 	int				 fd;	/* the pipe; -1 once closed */
 	struct ev_io			*io;
 	struct worker			*watch;	/* watches for its exit */
+	struct ev_timer			*tick;
+	unsigned			 idle_ticks;	/* without progress */
+	char				 pid_text[16];
 	struct head			 head;
 	void				*data[PARTS];
 	size_t				 part, at;	/* next byte to read */
@@ -119,7 +127,9 @@ on_ended(int status, void *arg)
 	struct result_worker	*w = arg;
 
 	(void)status;
-	w->ops->ended(w->arg);
+	condition_clear(CONDITION_WORKER_STUCK, w->pid_text);
+	w->ops->ended(w, w->arg);
+	ev_timer_free(w->tick);
 	free(w);
 }
 
@@ -132,12 +142,29 @@ finish(struct result_worker *w)
 		take_reply(w, &r);
 	else {
 		reply_error(&r, "the process that was building a large "
-		    "response has died; the server may be short of memory");
+		    "response %s; the server may be short of memory",
+		    w->idle_ticks == STUCK_TICKS ? "is stuck" : "has died");
 		log_warnx("%s", r.error);
 	}
 	close_pipe(w);
 	w->watch = worker_watch(w->ev, w->pid, on_ended, w);
 	w->ops->built(&r, w->head.value, w->arg);
+}
+
+static void
+on_tick(void *arg)
+{
+	struct result_worker	*w = arg;
+
+	if (++w->idle_ticks < STUCK_TICKS) {
+		ev_timer_set(w->tick, TICK_MS);
+		return;
+	}
+	condition_set(CONDITION_WORKER_STUCK, w->pid_text, "It made no "
+	    "progress for %d seconds.", STUCK_TICKS * TICK_MS / 1000);
+	if (w->fd != -1)
+		finish(w);
+	w->ops->stuck(w->arg);
 }
 
 /* Moves on to the next part that is not empty, and allocates it. */
@@ -164,6 +191,7 @@ on_readable(struct ev_io *io, int fd, int events, void *arg)
 	    left < TURN_BYTES ? left : TURN_BYTES);
 	if (n == -1 && (errno == EAGAIN || errno == EINTR))
 		return;
+	w->idle_ticks = 0;
 	if (n > 0 && (size_t)n < left)
 		w->at += (size_t)n;
 	else if (n > 0)
@@ -201,6 +229,9 @@ result_worker_start(struct ev *ev, struct reply *r,
 	w->data[PART_HEAD] = &w->head;
 	w->io = ev_io_new(ev, w->fd, on_readable, w);
 	ev_io_set(w->io, EV_READ);
+	(void)snprintf(w->pid_text, sizeof(w->pid_text), "%d", (int)pid);
+	w->tick = ev_timer_new(ev, on_tick, w);
+	ev_timer_set(w->tick, TICK_MS);
 	return w;
 }
 
@@ -211,5 +242,6 @@ result_worker_free(struct result_worker *w)
 		return;
 	close_pipe(w);
 	worker_forget(w->watch);
+	ev_timer_free(w->tick);
 	free(w);
 }

@@ -4,6 +4,9 @@
  * The process is a fork of catalogd, so it sees the store as it was at its
  * start, whatever is written meanwhile.  It sends the result through a pipe,
  * of which the event loop reads a bounded part in each turn.
+ *
+ * A process that makes no progress is abandoned, because the sandbox does not
+ * let catalogd kill it.  It ends at its next write to the pipe.
  */
 #ifndef CATALOGD_SERVER_CORE_RESULT_WORKER_H
 #define CATALOGD_SERVER_CORE_RESULT_WORKER_H
@@ -22,11 +25,14 @@ struct result_worker_ops {
 	bool	(*build)(struct reply *, void *arg);
 	/*
 	 * Takes over the body, error, rows, delta and failover flag of that
-	 * reply.  If the process has died, the reply has only an error.
+	 * reply.  If the process has died or is stuck, the reply has only an
+	 * error.
 	 */
 	void	(*built)(struct reply *, bool value, void *arg);
-	/* Runs last, when the process has ended and the handle is freed. */
-	void	(*ended)(void *arg);
+	/* Runs after built() if the process is abandoned. */
+	void	(*stuck)(void *arg);
+	/* Runs last, when the process has ended.  The handle is then freed. */
+	void	(*ended)(struct result_worker *, void *arg);
 };
 
 /*
