@@ -45,6 +45,8 @@ enum conf_kind {
 				server once it can join one's log */	\
 	/* It has replaced one of several Consul servers. */		\
 	F(T, BOOL, , takeover, "Takeover", 0, NULL)			\
+	/* This standby is a server in Consul's Raft, and forwards calls. */ \
+	F(T, BOOL, , follower, "Follower", 0, NULL)			\
 	F(T, BOOL, , read_replica, "ReadReplica", 0, NULL)		\
 	F(T, BOOL, , dev, "DevMode", 0, NULL)				\
 	F(T, STR, , founding_option, "FoundingOption", 0, NULL) /* as given */ \

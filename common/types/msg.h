@@ -23,6 +23,8 @@
 	F(T, UINT, , worker, "worker", 0, NULL)	/* which one, from 0 */ \
 	F(T, STR, , restore, "restore", 0, NULL) /* a state for catalogd to
 					begin a log with; "": none */	\
+	/* A follower begins its log with Consul's in this directory. */ \
+	F(T, STR, , consul_dir, "consul_dir", 0, NULL)			\
 	F(T, BOOL, , restore_found, "restore_found", 0, NULL) /* in the data
 					directory: nobody named it */
 SCHEMA_DECLARE(msg_setup, MSG_SETUP)
