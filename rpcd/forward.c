@@ -15,6 +15,10 @@
  *
  * After any change of server, a watcher's stale query can end at a server that
  * is behind the previous one.  The leader is then asked for the response.
+ *
+ * A follower relays the calls of other agents in the same way.  It repeats only
+ * a read whose connection was lost, and leaves other retries to the caller.  A
+ * write that it held would be lost when the takeover restarts this process.
  */
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
@@ -43,7 +47,10 @@
 struct link_call {
 	RB_ENTRY(link_call)	 entry;
 	struct forward	*f;
-	uint32_t	 id;		/* of catalogd's CALL */
+	uint64_t	 id;		/* catalogd's, or above UINT32_MAX */
+	call_fn		*relayed;	/* NULL: the call is catalogd's */
+	void		*relayed_arg;
+	bool		 consul_only;
 	char		*method;
 	char		*fixed;		/* the server asked for, or NULL */
 	struct server_id direct;	/* the target of CALL_ADDRESS */
@@ -78,6 +85,7 @@ struct forward {
 	struct link_calls	 calls;
 	struct rng		 rng;
 	uint64_t		 hold_ms;
+	uint64_t		 last_relayed;	/* its id */
 	char			*barrier;	/* why no call can be made */
 	forward_answer_fn	*fn;
 	void			*arg;
@@ -103,6 +111,7 @@ forward_new(struct ev *ev, struct pool *pool, struct servers *servers,
 	f->fn = fn;
 	f->arg = arg;
 	f->hold_ms = HOLD_MS;
+	f->last_relayed = UINT32_MAX;
 	RB_INIT(&f->calls);
 	rng_seed_os(&f->rng);
 	return f;
@@ -134,7 +143,8 @@ forward_cancel_all(struct forward *f)
 	struct link_call	*c, *next;
 
 	RB_FOREACH_SAFE(c, link_calls, &f->calls, next)
-		link_call_free(c);
+		if (c->relayed == NULL)
+			link_call_free(c);
 }
 
 void
@@ -142,7 +152,8 @@ forward_free(struct forward *f)
 {
 	if (f == NULL)
 		return;
-	forward_cancel_all(f);
+	while (!RB_EMPTY(&f->calls))
+		link_call_free(RB_ROOT(&f->calls));
 	free(f->barrier);
 	free(f);
 }
@@ -191,14 +202,22 @@ answer(struct link_call *c, enum call_status status, const char *error,
     const uint8_t *body, size_t len)
 {
 	struct forward	*f = c->f;
-	uint32_t	 id = c->id;
+	uint32_t	 id = (uint32_t)c->id;
+	call_fn		*relayed = c->relayed;
+	void		*relayed_arg = c->relayed_arg;
 	struct wbuf	 older = c->older;
 
 	wb_init(&c->older, 0);
 	link_call_free(c);
 	/* A stale query must not fail because there is no leader. */
-	if (status != CALL_OK && older.len > 0 && !err_is_denial(error))
-		f->fn(id, CALL_OK, NULL, older.p, older.len, f->arg);
+	if (status != CALL_OK && older.len > 0 && !err_is_denial(error)) {
+		status = CALL_OK;
+		error = NULL;
+		body = older.p;
+		len = older.len;
+	}
+	if (relayed != NULL)
+		relayed(status, error, body, len, relayed_arg);
 	else
 		f->fn(id, status, error, body, len, f->arg);
 	wb_free(&older);
@@ -265,6 +284,27 @@ ask_leader_instead(struct link_call *c, const uint8_t *body, size_t len)
 	return true;
 }
 
+/* Tries the next server, if the call has not tried to dial them all. */
+static bool
+dial_next(struct link_call *c)
+{
+	if (c->fixed != NULL || ++c->ndials >= c->nservers)
+		return false;
+	ev_timer_set(c->retry, 0);
+	return true;
+}
+
+static void
+relay_failed(struct link_call *c, enum pool_result res, const char *error)
+{
+	if (res == POOL_ERROR)
+		answer(c, CALL_ERROR, error, NULL, 0);
+	else if (res == POOL_LOST && !retry(c, error))
+		answer(c, CALL_LOST, error, NULL, 0);
+	else if (res != POOL_LOST && !dial_next(c))
+		answer(c, CALL_ERROR, ERR_NO_LEADER, NULL, 0);
+}
+
 static void
 on_result(enum pool_result res, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -288,14 +328,20 @@ on_result(enum pool_result res, const char *error, const uint8_t *body,
 	if (c->fixed == NULL && err_is_no_leader(error) &&
 	    servers_have_better(c->f->servers, c->dc, c->server))
 		c->first_ms = ev_now(c->f->ev);
+	if (c->relayed != NULL) {
+		relay_failed(c, res, error);
+		return;
+	}
 	/* There may soon be another certificate, or it may soon be known. */
 	if (res == POOL_REFUSED && try_later(c))
 		return;
 	if (res == POOL_DIAL || res == POOL_REFUSED) {
-		if (c->fixed == NULL && ++c->ndials < c->nservers) {
-			ev_timer_set(c->retry, 0);
+		if (dial_next(c))
 			return;
-		}
+		/* The followers may be about to take over. */
+		if (c->fixed == NULL &&
+		    servers_have_follower(c->f->servers, c->dc) && try_later(c))
+			return;
 		xasprintf(&text, ERR_DIAL_PREFIX
 		    "failed to get conn: %s", error);
 	} else {
@@ -310,7 +356,8 @@ on_result(enum pool_result res, const char *error, const uint8_t *body,
 static const struct server_id *
 choose(struct link_call *c, const char **why)
 {
-	struct forward	*f = c->f;
+	struct forward		*f = c->f;
+	const struct server_id	*id;
 
 	*why = ERR_NO_SERVERS;
 	if (c->direct.name != NULL)
@@ -319,8 +366,12 @@ choose(struct link_call *c, const char **why)
 		return servers_remote(f->servers, c->dc, ev_now(f->ev),
 		    &f->rng, &c->nservers, why);
 	c->nservers = servers_count(f->servers);
-	return c->fixed != NULL ? servers_find(f->servers, c->fixed) :
-	    servers_first(f->servers);
+	if (c->fixed != NULL)
+		return servers_find(f->servers, c->fixed);
+	if (servers_have_follower(f->servers, NULL))
+		*why = ERR_NO_LEADER;
+	id = servers_first(f->servers);
+	return id != NULL && id->disco && c->consul_only ? NULL : id;
 }
 
 static void
@@ -330,7 +381,10 @@ try_call(struct link_call *c)
 	const char		*why;
 
 	if ((id = choose(c, &why)) == NULL) {
-		answer(c, CALL_ERROR, why, NULL, 0);
+		/* A follower's own calls wait for a leader, as a server's do. */
+		if (c->relayed != NULL || !err_is_no_leader(why) ||
+		    !try_later(c))
+			answer(c, CALL_ERROR, why, NULL, 0);
 		return;
 	}
 	if (c->f->barrier != NULL) {
@@ -424,11 +478,12 @@ admit(struct link_call *c, const char *payer)
 	return serve_admit(c->f->serve, &c->admission, NULL, c->body, c->len);
 }
 
-bool
-forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
+/* Returns NULL if the id is in use. */
+static struct link_call *
+link_call_new(struct forward *f, uint64_t id, const char *method,
     const uint8_t *body, size_t len)
 {
-	const struct method	*what = method_find(str_or(m->method, ""));
+	const struct method	*what = method_find(method);
 	struct link_call	*c;
 
 	c = xcalloc(1, sizeof(*c));
@@ -436,9 +491,53 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	c->id = id;
 	if (RB_INSERT(link_calls, &f->calls, c) != NULL) {
 		free(c);
-		return false;
+		return NULL;
 	}
-	c->method = xstrdup(str_or(m->method, ""));
+	c->method = xstrdup(method);
+	c->write = what == NULL || !what->read;
+	c->body = xmalloc(len > 0 ? len : 1);
+	memcpy(c->body, body, len);
+	c->len = len;
+	c->first_ms = ev_now(f->ev);
+	c->retry = ev_timer_new(f->ev, on_retry, c);
+	return c;
+}
+
+struct link_call *
+forward_relay(struct forward *f, const char *method, bool from_server,
+    const uint8_t *body, size_t len, call_fn *fn, void *arg)
+{
+	const struct method	*what = method_find(method);
+	struct link_call	*c;
+
+	c = link_call_new(f, ++f->last_relayed, method, body, len);
+	c->relayed = fn;
+	c->relayed_arg = arg;
+	/*
+	 * The call will seem to come from a server.  Consul grants nothing for
+	 * that, but disco does for the gossip keys, and may for a new method.
+	 */
+	c->consul_only = !from_server &&
+	    (what == NULL || what->id == METHOD_internal_keyring_operation);
+	ev_timer_set(c->retry, 0);
+	return c;
+}
+
+void
+forward_relay_cancel(struct link_call *c)
+{
+	link_call_free(c);
+}
+
+bool
+forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
+    const uint8_t *body, size_t len)
+{
+	struct link_call	*c;
+
+	if ((c = link_call_new(f, id, str_or(m->method, ""), body, len)) ==
+	    NULL)
+		return false;
 	if (m->target == CALL_SERVER || m->target == CALL_ADDRESS)
 		c->fixed = xstrdup(str_or(m->server, ""));
 	if (m->target == CALL_ADDRESS &&
@@ -449,13 +548,7 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	}
 	if (m->target == CALL_DC)
 		c->dc = xstrdup(str_or(m->datacenter, ""));
-	c->write = what == NULL || !what->read;
 	c->via = m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
-	c->body = xmalloc(len > 0 ? len : 1);
-	memcpy(c->body, body, len);
-	c->len = len;
-	c->first_ms = ev_now(f->ev);
-	c->retry = ev_timer_new(f->ev, on_retry, c);
 	if (m->timeout_ms > 0) {
 		c->deadline = ev_timer_new(f->ev, on_deadline, c);
 		ev_timer_set(c->deadline, m->timeout_ms);

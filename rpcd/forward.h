@@ -13,6 +13,7 @@
 #include "rpcd/silence.h"
 
 struct forward;
+struct link_call;
 struct serve;
 
 typedef void forward_answer_fn(uint32_t id, enum call_status,
@@ -43,12 +44,21 @@ bool forward_call(struct forward *, uint32_t id, const struct msg_call *,
     const uint8_t *body, size_t len);
 void forward_cancel(struct forward *, uint32_t id);
 /*
+ * Sends a call on for a follower, to a server of this datacenter.  The callback
+ * comes once, and not from within.  It gets the server's own error, "No cluster
+ * leader" if the call was not sent, or CALL_LOST if the outcome is unknown.
+ * from_server says whether the caller is a server.
+ */
+struct link_call *forward_relay(struct forward *, const char *method,
+    bool from_server, const uint8_t *body, size_t len, call_fn *, void *arg);
+void forward_relay_cancel(struct link_call *);
+/*
  * Call this after the list of servers has changed.  It moves reads and unsent
  * writes away from servers for which servers_have_better() is true.  No
  * callback runs from within this.
  */
 void forward_fail_over(struct forward *);
-/* Drops all calls, without callbacks: catalogd is away. */
+/* Drops catalogd's calls without callbacks, because it is away. */
 void forward_cancel_all(struct forward *);
 
 /*

@@ -10,6 +10,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/addr.h"
 #include "common/base/log.h"
@@ -22,6 +23,9 @@
 
 #define UNACKED_MS 3000
 #define LINGER_MS 10000		/* catalogd is done with it, the peer silent */
+/* A follower's eighths of the connections that a server allows an address. */
+#define GRPC_EIGHTHS		6
+#define SNAPSHOT_EIGHTHS	1
 
 /*
  * A connection that catalogd wants and that is being dialled.  For a snapshot
@@ -36,6 +40,8 @@ struct dial {
 	struct outgoing		*out;
 	struct stream		*stream;	/* its type byte is going out */
 	struct relay		*relay;		/* unless it is for Raft */
+	int			 caller;	/* to be relayed to it, or -1 */
+	bool			 relayed;	/* not for catalogd */
 	bool			 clear;		/* connected without TLS */
 };
 
@@ -48,6 +54,7 @@ struct hand {
 	struct probes		*probes;
 	struct relays		*relays;
 	struct ipc		*ipc;
+	size_t			 conns_per_ip;	/* 0: this is no follower */
 	LIST_HEAD(, dial)	 dials;
 };
 
@@ -76,6 +83,8 @@ dial_free(struct dial *d)
 	stream_free(d->stream);
 	if (d->relay != NULL)
 		relay_free(d->relay);
+	if (d->caller != -1)
+		close(d->caller);
 	free(d->name);
 	free(d);
 }
@@ -105,6 +114,15 @@ hand_link(struct hand *h, struct ipc *ipc)
 	h->ipc = ipc;
 }
 
+void
+hand_set_relay(struct hand *h, size_t conns_per_ip)
+{
+	h->conns_per_ip = conns_per_ip;
+}
+
+static const char	*relay_in(struct hand *, struct stream *, uint8_t,
+			    struct relay **);
+
 const char *
 hand_in(struct stream *s, uint8_t type, const char *from,
     struct relay **relay, void *hand)
@@ -113,6 +131,8 @@ hand_in(struct stream *s, uint8_t type, const char *from,
 	struct wbuf	 w;
 	int		 fd;
 
+	if (h->conns_per_ip > 0 && type != RPC_TYPE_RAFT)
+		return relay_in(h, s, type, relay);
 	if (h->ipc == NULL) {
 		stream_free(s);
 		return "catalogd is not running";
@@ -144,12 +164,15 @@ static void
 dial_failed(struct dial *d, const char *why)
 {
 	struct hand	*h = d->hand;
-	uint32_t	 id = d->id;
 
 	if (d->name != NULL)
 		servers_failed(h->servers, d->name);
+	if (d->relayed)
+		log_info("server %s: cannot relay a connection: %s", d->name,
+		    why);
+	else
+		ipc_send(h->ipc, IMSG_DIAL_FAILED, d->id, why, strlen(why), -1);
 	dial_free(d);
-	ipc_send(h->ipc, IMSG_DIAL_FAILED, id, why, strlen(why), -1);
 }
 
 static void
@@ -210,6 +233,21 @@ on_relay_end(void *arg)
 	dial_free(d);
 }
 
+/*
+ * The server's side counts as the local one.  A caller half-closes after its
+ * request, and the time until the response must not count as lingering.
+ */
+static void
+join_caller(struct dial *d, struct stream *server)
+{
+	static const struct stream_ops	 no_ops;
+
+	d->relay = relay_join(d->hand->relays,
+	    stream_new(d->hand->ev, d->caller, &no_ops, NULL), server);
+	d->caller = -1;
+	relay_on_end(d->relay, on_relay_end, d);
+}
+
 static void
 on_sent(struct stream *s, void *arg)
 {
@@ -220,6 +258,10 @@ on_sent(struct stream *s, void *arg)
 	int		 fd;
 
 	d->stream = NULL;
+	if (d->relayed) {
+		join_caller(d, s);
+		return;
+	}
 	fd = d->type != RPC_TYPE_RAFT ?
 	    relay_through(h->relays, s, &d->relay) :
 	    relay_fd(h->relays, s, &relay);
@@ -296,8 +338,75 @@ choose_server(struct hand *h, const char *address, struct server_id *to)
 		return "no address";
 	known = servers_at(h->servers, &to->addr);
 	to->disco = known != NULL && known->disco;
-	to->use_tls = known != NULL && known->use_tls;
+	/* A follower's peer may be missing in gossip, or be leaving. */
+	to->use_tls = known != NULL ? known->use_tls : h->conns_per_ip > 0 &&
+	    tls_set_serves(h->dialler->tls->set);
 	to->name = known != NULL ? known->name : NULL;
+	return NULL;
+}
+
+static struct dial *
+dial_new(struct hand *h, uint8_t type, const struct server_id *to)
+{
+	struct dial	*d = xcalloc(1, sizeof(*d));
+
+	if (type == RPC_TYPE_GRPC && to->name != NULL)
+		probes_use(h->probes, to, true);
+	d->hand = h;
+	d->type = type;
+	d->caller = -1;
+	if (type != RPC_TYPE_RAFT)
+		d->name = xstrdup(to->name);
+	LIST_INSERT_HEAD(&h->dials, d, entry);
+	d->out = outgoing_new(h->dialler, to, type, on_dialled, d);
+	return d;
+}
+
+static bool
+has_room(const struct hand *h, uint8_t type, const char *server)
+{
+	const struct dial	*d;
+	size_t			 n = 0;
+
+	LIST_FOREACH(d, &h->dials, entry)
+		n += d->relayed && d->type == type &&
+		    strcmp(d->name, server) == 0;
+	return n == 0 || n < h->conns_per_ip / 8 *
+	    (type == RPC_TYPE_GRPC ? GRPC_EIGHTHS : SNAPSHOT_EIGHTHS);
+}
+
+/* Returns NULL if every server is full.  The caller then tries another. */
+static const struct server_id *
+choose_with_room(struct hand *h, uint8_t type)
+{
+	const struct server_id	*id;
+
+	for (size_t i = 0; i < servers_count(h->servers); i++) {
+		id = servers_first(h->servers);
+		if (id == NULL || has_room(h, type, id->name))
+			return id;
+		servers_failed(h->servers, id->name);
+	}
+	return NULL;
+}
+
+/* The caller's bytes wait in a socket pair until the server is connected. */
+static const char *
+relay_in(struct hand *h, struct stream *s, uint8_t type, struct relay **relay)
+{
+	const struct server_id	*to = choose_with_room(h, type);
+	struct dial		*d;
+	int			 fd;
+
+	if (to == NULL) {
+		stream_free(s);
+		return "no server can take another relayed connection";
+	}
+	if ((fd = relay_through(h->relays, s, relay)) == -1)
+		return "cannot allocate a file descriptor";
+	d = dial_new(h, type, to);
+	d->relayed = true;
+	d->caller = fd;
 	return NULL;
 }
 
@@ -305,7 +414,6 @@ void
 hand_dial(struct hand *h, uint32_t id, uint8_t type, const char *address)
 {
 	struct server_id	 to;
-	struct dial		*d;
 	const char		*why;
 
 	if ((why = choose_server(h, address, &to)) != NULL) {
@@ -314,14 +422,5 @@ hand_dial(struct hand *h, uint32_t id, uint8_t type, const char *address)
 	}
 	if (type == RPC_TYPE_RAFT)
 		known_dialled(h->known, &to.addr, ev_now(h->ev));
-	if (type == RPC_TYPE_GRPC && to.name != NULL)
-		probes_use(h->probes, &to, true);
-	d = xcalloc(1, sizeof(*d));
-	d->hand = h;
-	d->id = id;
-	d->type = type;
-	if (type != RPC_TYPE_RAFT)
-		d->name = xstrdup(to.name);
-	LIST_INSERT_HEAD(&h->dials, d, entry);
-	d->out = outgoing_new(h->dialler, &to, type, on_dialled, d);
+	dial_new(h, type, &to)->id = id;
 }

@@ -1,6 +1,7 @@
 /*
  * Connections that catalogd speaks itself, Raft, snapshots and gRPC: accepted
- * or dialled here, TLS and type byte included, then handed over.
+ * or dialled here, TLS and type byte included, then handed over.  A follower
+ * relays the snapshots and gRPC connections that it accepts to another server.
  */
 #ifndef RPCD_HAND_H
 #define RPCD_HAND_H
@@ -19,6 +20,11 @@ struct hand;
 struct hand *hand_new(struct ev *, const struct dialler *, struct servers *,
     struct known *, struct probes *);
 void hand_free(struct hand *);
+/*
+ * Makes this a follower.  It keeps the connections that it relays to each
+ * server below conns_per_ip, so that some remain for Raft and for calls.
+ */
+void hand_set_relay(struct hand *, size_t conns_per_ip);
 /* The link to catalogd; NULL: it is away, and its dials are dropped. */
 void hand_link(struct hand *, struct ipc *);
 /*

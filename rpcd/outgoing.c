@@ -221,8 +221,9 @@ on_closed(struct stream *s, const char *why, void *arg)
 	else if (stream_cause(s) == STREAM_TIMED_OUT)
 		why = "i/o timeout";
 	else if (stream_cause(s) != STREAM_LAYER_FAILED) {
+		/* A poll gets strerror()'s text, and users get Go's. */
 		(void)snprintf(text, sizeof(text), "connect: %c%s",
-		    tolower((unsigned char)*why), why + 1);
+		    o->to.quiet ? *why : tolower((unsigned char)*why), why + 1);
 		why = text;
 	}
 	if (!o->connected)

@@ -15,6 +15,7 @@
 #include "common/query/query_loop.h"
 #include "common/types/connect.h"
 #include "rpcd/cert.h"
+#include "rpcd/forward.h"
 #include "rpcd/roots.h"
 #include "rpcd/tls.h"
 
@@ -24,11 +25,13 @@ static const struct query_pace pace = { 0, 2000, 2000, true };
 
 struct roots {
 	struct calls	*calls;
+	struct forward	*relay;		/* NULL unless this is a follower */
 	char		*datacenter;
 	void		(*fn)(void *);
 	void		*arg;
 	struct ev_timer	*timer;
 	struct call	*call;		/* under way */
+	struct link_call *relayed;	/* the same on a follower */
 	struct query_loop loop;
 	struct rng	 rng;
 	char		*certs;		/* NULL: none yet */
@@ -58,6 +61,7 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	struct ca_roots	 a;
 
 	r->call = NULL;
+	r->relayed = NULL;
 	if (status != CALL_OK || schema_decode_all(&ca_roots_schema, body, len,
 	    &a, NULL) == -1) {
 		log_debug("cannot fetch the roots of the Connect CA: %s",
@@ -88,12 +92,16 @@ ask(void *arg)
 	};
 	struct wbuf		 w;
 
-	if (r->call != NULL)
+	if (r->call != NULL || r->relayed != NULL)
 		return;
 	QUERY_LOOP_FILL(&r->loop, &q);
 	wb_init(&w, 0);
 	schema_encode(&dc_request_schema, &q, &w);
-	r->call = call_start(r->calls, &m, w.p, w.len, 0, on_roots, r);
+	if (r->relay != NULL)
+		r->relayed = forward_relay(r->relay, m.method, true, w.p, w.len,
+		    on_roots, r);
+	else
+		r->call = call_start(r->calls, &m, w.p, w.len, 0, on_roots, r);
 	wb_free(&w);
 }
 
@@ -112,12 +120,13 @@ roots_apply(const struct roots *r, struct conf_tls *t)
 }
 
 struct roots *
-roots_new(struct ev *ev, struct calls *calls, const char *datacenter,
-    void (*fn)(void *), void *arg)
+roots_new(struct ev *ev, struct calls *calls, struct forward *relay,
+    const char *datacenter, void (*fn)(void *), void *arg)
 {
 	struct roots	*r = xcalloc(1, sizeof(*r));
 
 	r->calls = calls;
+	r->relay = relay;
 	r->datacenter = xstrdup(datacenter);
 	r->fn = fn;
 	r->arg = arg;
@@ -135,6 +144,8 @@ roots_free(struct roots *r)
 		return;
 	if (r->call != NULL)
 		call_cancel(r->call);
+	if (r->relayed != NULL)
+		forward_relay_cancel(r->relayed);
 	ev_timer_free(r->timer);
 	free(r->certs);
 	free(r->datacenter);

@@ -53,6 +53,13 @@ on_conf_item(struct child *c, enum conf_kind kind, struct rbuf *b, void *arg)
 	}
 }
 
+/* Returns true if other agents call this node as a server. */
+static bool
+is_serving(const struct rpcd *r)
+{
+	return r->agent.server || r->agent.follower;
+}
+
 static void
 set_limits(struct rpcd *r)
 {
@@ -64,6 +71,9 @@ set_limits(struct rpcd *r)
 	l.watch_memory = r->conf.watch_memory < SIZE_MAX ?
 	    (size_t)r->conf.watch_memory : SIZE_MAX;
 	serve_set_limits(r->serve, &l);
+	/* The other servers are assumed to have the same limit. */
+	if (r->agent.follower)
+		hand_set_relay(r->hand, l.conns_per_ip);
 	if (r->conf.response_max > 0)
 		pool_set_response_max(r->pool, (size_t)r->conf.response_max);
 	forward_set_hold(r->forward,
@@ -83,6 +93,10 @@ join_tls(struct rpcd *r, char *err, size_t errlen)
 	rc = rpc_tls_load(&r->tls, &t, str_or(r->agent.datacenter, ""),
 	    str_or(r->agent.domain, ""), err, errlen);
 	schema_clear(&conf_tls_schema, &t);
+	/* Consul's Connect CA signs any name that a client asks for. */
+	if (rc == 0 && r->tls.set != NULL && r->agent.follower &&
+	    r->conf.trusts_ca)
+		rpc_tls_set_server_cas(&r->tls, str_or(r->conf.tls.ca, ""));
 	if (r->hand != NULL)
 		hand_review_streams(r->hand);
 	return rc;
@@ -168,12 +182,13 @@ on_roots(void *arg)
 static void
 set_roots(struct rpcd *r)
 {
-	bool	 wanted = r->agent.server && r->conf.trusts_ca;
+	bool	 wanted = is_serving(r) && r->conf.trusts_ca;
 
 	if (wanted == (r->roots != NULL))
 		return;
 	roots_free(r->roots);
 	r->roots = wanted ? roots_new(child_ev(r->child), r->calls,
+	    r->agent.follower ? r->forward : NULL,
 	    str_or(r->agent.datacenter, ""), on_roots, r) : NULL;
 }
 
@@ -260,7 +275,7 @@ on_start(struct child *c, void *arg)
 	r->servers = servers_new(str_or(r->agent.datacenter, ""));
 	r->known = known_new(str_or(r->agent.datacenter, ""));
 	r->pool = pool_new(ev, local_addr(r, &a), &r->tls);
-	if (r->agent.server && addr_parse(str_or(r->agent.advertise_addr, ""),
+	if (is_serving(r) && addr_parse(str_or(r->agent.advertise_addr, ""),
 	    0, &a) == 0)
 		pool_set_home(r->pool, &a);
 	pool_set_refused(r->pool, on_refused, r);
@@ -280,8 +295,12 @@ on_start(struct child *c, void *arg)
 	forward_set_serve(r->forward, r->serve);
 	r->hand = hand_new(ev, pool_dialler(r->pool), r->servers, r->known,
 	    r->probes);
-	if (r->agent.server)
+	if (is_serving(r))
 		serve_set_hand(r->serve, hand_in, r->hand);
+	if (r->agent.follower) {
+		servers_set_following(r->servers);
+		serve_set_relay(r->serve, r->forward);
+	}
 	set_limits(r);
 	set_enroll(r);
 	ipc = child_link(c, PROC_CATALOGD);
@@ -302,7 +321,7 @@ on_report(struct loop_report *report, void *arg)
 		pool_report(r->pool, report);
 	if (r->reach != NULL)
 		reach_report(r->reach);
-	if (r->serve != NULL && r->agent.server)
+	if (r->serve != NULL && is_serving(r))
 		serve_report(r->serve, report);
 }
 

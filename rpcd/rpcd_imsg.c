@@ -60,8 +60,10 @@ on_member(struct rpcd *r, const struct imsg *m)
 		return;
 	clear = has_server(r, member.name, false);
 	servers_member(r->servers, &member);
-	if (servers_count(r->servers) > nservers)
+	if (servers_count(r->servers) > nservers) {
 		silence_new_server(r->silence);
+		roots_up(r->roots);
+	}
 	known_member(r->known, &member);
 	if (clear && has_server(r, member.name, true) &&
 	    r->agent.server && r->tls.set != NULL)

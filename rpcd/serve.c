@@ -369,6 +369,11 @@ hand_over(struct client *c, struct stream *s, uint8_t type)
 	struct serve	*serve = c->serve;
 	const char	*why;
 
+	if (type == RPC_TYPE_SNAPSHOT && client_would_loop(c)) {
+		client_log(c, "closed: this follower is not the leader");
+		client_drop(c);
+		return;
+	}
 	c->stream = NULL;
 	why = serve->hand(s, type, c->text, &c->relay, serve->hand_arg);
 	if (why != NULL) {
@@ -623,6 +628,12 @@ void
 serve_set_known(struct serve *s, const struct known *k)
 {
 	s->known = k;
+}
+
+void
+serve_set_relay(struct serve *s, struct forward *f)
+{
+	s->relay = f;
 }
 
 void

@@ -15,6 +15,7 @@
 #include "rpcd/tls.h"
 
 struct admission_call;
+struct forward;
 struct serve;
 
 /* 0: the default. */
@@ -37,6 +38,11 @@ void serve_set_limits(struct serve *, const struct serve_limits *);
 void serve_end_unverified(struct serve *);
 /* Where servers are known to be; without it no address is a server's. */
 void serve_set_known(struct serve *, const struct known *);
+/*
+ * Makes this a follower, which relays all calls but those about its own state.
+ * The struct forward must outlive the calls.
+ */
+void serve_set_relay(struct serve *, struct forward *);
 /* A listening socket; takes it. */
 void serve_listen(struct serve *, int fd);
 /* Is catalogd there?  While it is not, requests wait a little. */

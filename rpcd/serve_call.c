@@ -13,6 +13,8 @@
  * connection cancels its calls; FIN does not, for a half-closed peer still
  * reads.  On a plain connection both look alike, so there the call has a little
  * time left.
+ *
+ * A follower has no store, and relays its requests to another server.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +23,7 @@
 #include "common/base/util.h"
 #include "common/query/query_wait.h"
 #include "common/types/errors.h"
+#include "rpcd/forward.h"
 #include "rpcd/serve_i.h"
 
 #define HOLD_MS		2000
@@ -53,9 +56,14 @@ admit(struct serve_call *sc, const uint8_t *body, size_t len)
 {
 	struct client		*c = sc->client;
 	struct admission_call	*call = &sc->admission;
+	bool			 blocking = query_is_blocking(body, len);
 
 	call->address = c->ip;
-	call->class = method_class(sc->method, query_is_blocking(body, len));
+	if (sc->method != NULL)
+		call->class = method_class(sc->method, blocking);
+	else
+		call->class = blocking ? METHOD_CLASS_WATCH :
+		    METHOD_CLASS_WRITE;
 	if (!serve_admit(c->serve, call, sc->method, body, len))
 		return false;
 	c->nadmitted++;
@@ -93,6 +101,8 @@ serve_call_free(struct serve_call *sc)
 	serve_call_unhold(sc);
 	if (sc->call != NULL)
 		call_cancel(sc->call);
+	if (sc->relayed != NULL)
+		forward_relay_cancel(sc->relayed);
 	release(sc);
 	c->buffered -= sc->reader.buf.len + sc->ahead.len - sc->ahead_off;
 	rpc_reader_clear(&sc->reader);
@@ -279,6 +289,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	struct serve_call	*sc = arg;
 
 	sc->call = NULL;
+	sc->relayed = NULL;
 	release(sc);
 	switch (status) {
 	case CALL_OK:
@@ -315,6 +326,40 @@ serve_call_taken(struct serve_call *sc)
 	rpc_reader_clear(&sc->reader);
 }
 
+/* Returns true unless this is a follower and the request is for others. */
+static bool
+is_for_catalogd(const struct serve_call *sc)
+{
+	const struct method	*m = sc->method;
+
+	return sc->client->serve->relay == NULL || (m != NULL &&
+	    (m->id == METHOD_status_ping || m->id == METHOD_status_raft_stats ||
+	    m->id == METHOD_status_disco_server));
+}
+
+/* Returns false if a server never sends this method on to its leader. */
+static bool
+may_go_to_leader(const struct method *m)
+{
+	return m == NULL || (m->id != METHOD_status_leader &&
+	    m->id != METHOD_status_peers &&
+	    m->id != METHOD_internal_keyring_operation);
+}
+
+static void
+serve_call_relay(struct serve_call *sc, const uint8_t *body, size_t len)
+{
+	struct serve	*s = sc->client->serve;
+
+	if (may_go_to_leader(sc->method) && client_would_loop(sc->client))
+		sc->call = call_unsent(s->calls, CALL_ERROR, ERR_NO_LEADER,
+		    on_answer, sc);
+	else
+		sc->relayed = forward_relay(s->relay, sc->header.method,
+		    sc->admission.from_server, body, len, on_answer, sc);
+	serve_call_taken(sc);
+}
+
 static void
 serve_call_start(struct serve_call *sc)
 {
@@ -332,6 +377,10 @@ serve_call_start(struct serve_call *sc)
 		 * and refused within this call, and thousands may follow. */
 		sc->call = call_unsent(s->calls, CALL_ERROR, ERR_OVERLOADED,
 		    on_answer, sc);
+		return;
+	}
+	if (!is_for_catalogd(sc)) {
+		serve_call_relay(sc, body, len);
 		return;
 	}
 	memset(&m, 0, sizeof(m));
@@ -400,6 +449,14 @@ callers(const struct client *c)
 	    0);
 }
 
+/* A follower also relays the methods that only Consul knows. */
+static bool
+relays_unknown(const struct serve_call *sc)
+{
+	return sc->client->serve->relay != NULL && !sc->client->anybody &&
+	    method_find(sc->header.method) == NULL;
+}
+
 void
 serve_call_request(struct serve_call *sc)
 {
@@ -421,13 +478,13 @@ serve_call_request(struct serve_call *sc)
 	sc->admission.from_server = (from & METHOD_FROM_SERVER) != 0;
 	sc->method = method_admit(sc->header.method, body, len, from, refusal,
 	    sizeof(refusal));
-	if (sc->method == NULL) {
+	if (sc->method == NULL && !relays_unknown(sc)) {
 		client_log(c, "refused: %s", refusal);
 		serve_call_taken(sc);
 		/* Answer later, not from here: as in serve_call_start(). */
 		sc->call = call_unsent(c->serve->calls, CALL_ERROR, refusal,
 		    on_answer, sc);
-	} else if (!c->serve->up)
+	} else if (!c->serve->up && is_for_catalogd(sc))
 		serve_call_hold(sc);
 	else
 		serve_call_start(sc);

@@ -37,7 +37,8 @@ struct serve_call {
 	size_t			 ahead_off;	/* of it, already read */
 	struct rpc_header	 header;	/* of the call */
 	struct call		*call;		/* catalogd has it */
-	const struct method	*method;	/* of the call */
+	struct link_call	*relayed;	/* another server has it */
+	const struct method	*method;	/* NULL: only Consul has it */
 	struct admission_call	 admission;
 	uint64_t		 held_ms;
 	bool			 busy;		/* a request is being served */
@@ -89,6 +90,7 @@ struct serve {
 	struct calls		*calls;
 	const struct rpc_tls	*tls;
 	const struct known	*known;		/* NULL: no server */
+	struct forward		*relay;		/* NULL: no follower */
 	struct handshakes	*handshakes;
 	struct serve_limits	 limits;
 	struct listeners	 listeners;
@@ -135,6 +137,12 @@ void client_log_refusal(struct client *, const char *fmt, ...)
 bool client_is_server(const struct client *);
 /* From one of this datacenter, and so perhaps of the same log? */
 bool client_is_own_server(const struct client *);
+/*
+ * Returns true if this is a follower and the client is one of its Raft peers.
+ * A peer sends a request here only if it takes the follower for the leader, so
+ * it would send the relayed request back again.
+ */
+bool client_would_loop(const struct client *);
 
 /* serve_call.c */
 struct serve_call *serve_call_new(struct client *, struct yamux_stream *);

@@ -15,10 +15,13 @@
 static bool
 certified_for(const struct client *c, const char *dc)
 {
-	char	 name[RPC_TLS_NAME_MAX];
+	const struct rpc_tls	*tls = c->serve->tls;
+	void			*layer = stream_layer(c->stream);
+	char			 name[RPC_TLS_NAME_MAX];
 
-	return tls_layer_is_server(stream_layer(c->stream),
-	    rpc_tls_name(c->serve->tls, dc, name));
+	return tls_layer_is_server(layer, rpc_tls_name(tls, dc, name)) &&
+	    (tls->server_cas == NULL ||
+	    tls_layer_has_anchor(layer, tls->server_cas));
 }
 
 static bool
@@ -63,4 +66,15 @@ bool
 client_is_own_server(const struct client *c)
 {
 	return is_server(c, true);
+}
+
+/* The address must match too, because some sites give clients that name. */
+bool
+client_would_loop(const struct client *c)
+{
+	const struct serve	*s = c->serve;
+
+	return s->relay != NULL && s->known != NULL &&
+	    known_at(s->known, &c->addr, true, ev_now(s->ev)) &&
+	    client_is_own_server(c);
 }

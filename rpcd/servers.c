@@ -10,6 +10,7 @@
 #include "common/pki/identity.h"
 #include "common/schema/schema.h"
 #include "common/types/errors.h"
+#include "common/types/names.h"
 #include "rpcd/name_set.h"
 #include "rpcd/servers.h"
 
@@ -31,6 +32,8 @@ struct entry {
 	uint64_t		 passed_ms;	/* of the last good one */
 	bool			 failing;	/* its last probe has failed */
 	bool			 left;		/* and another had a leader */
+	bool			 took_over;	/* from Consul's servers */
+	bool			 excluded;	/* it is never chosen */
 	bool			 seen;
 };
 TAILQ_HEAD(entries, entry);
@@ -49,6 +52,7 @@ struct servers {
 	size_t		 n;
 	TAILQ_HEAD(, remote) remotes;
 	bool		 listing;
+	bool		 following;	/* this node is a follower */
 	struct name_set	 alive;		/* all members of the LAN pool */
 };
 
@@ -61,6 +65,12 @@ servers_new(const char *datacenter)
 	TAILQ_INIT(&s->remotes);
 	s->dc = xstrdup(datacenter);
 	return s;
+}
+
+void
+servers_set_following(struct servers *s)
+{
+	s->following = true;
 }
 
 static void
@@ -210,17 +220,46 @@ entry_find(const struct servers *s, const char *name)
 }
 
 static void
-entry_set(struct entry *e, const struct member *m,
+entry_set(const struct servers *s, struct entry *e, const struct member *m,
     const struct sockaddr_storage *addr)
 {
+	bool	 peer = s->following && !m->wan;
+
 	e->id.addr = *addr;
-	/* Consul's servers have the tag with a CA alone, and then serve no
-	 * TLS. */
 	e->id.disco = strmap_get(&m->tags, "disco") != NULL;
+	e->id.follower = strmap_get(&m->tags, TAG_STANDBY) != NULL;
+	/*
+	 * A Consul server has the tag even if it has only a CA and serves no
+	 * TLS.  Its Raft peers rely on the tag all the same.
+	 */
 	e->id.use_tls = strmap_get(&m->tags, "use_tls") != NULL &&
-	    e->id.disco;
+	    (e->id.disco || e->id.follower || peer);
 	e->id.suspect = m->suspect;
+	e->took_over = strmap_get(&m->tags, TAG_TAKEOVER) != NULL;
 	e->seen = true;
+}
+
+/* After a takeover, the data of the remaining Consul servers is out of date. */
+static void
+entries_exclude(struct entries *list, bool followers)
+{
+	struct entry	*e;
+	bool		 took_over = false;
+
+	TAILQ_FOREACH(e, list, entry)
+		took_over |= e->took_over;
+	TAILQ_FOREACH(e, list, entry)
+		e->excluded = e->id.follower ? followers :
+		    took_over && !e->id.disco;
+}
+
+static void
+remotes_exclude(struct servers *s)
+{
+	struct remote	*r;
+
+	TAILQ_FOREACH(r, &s->remotes, entry)
+		entries_exclude(&r->alive, false);
 }
 
 /* Returns the first entry that may have a leader, or NULL. */
@@ -230,7 +269,7 @@ entry_candidate(const struct entries *list)
 	struct entry	*e;
 
 	TAILQ_FOREACH(e, list, entry)
-		if (!e->id.suspect && !e->failing)
+		if (!e->excluded && !e->id.suspect && !e->failing)
 			break;
 	return e;
 }
@@ -238,19 +277,28 @@ entry_candidate(const struct entries *list)
 static bool
 entry_usable(const struct entries *list, const struct entry *e)
 {
-	return !e->id.suspect && (!e->left || entry_candidate(list) == NULL);
+	return !e->excluded && !e->id.suspect &&
+	    (!e->left || entry_candidate(list) == NULL);
 }
 
-/* Returns the entry that gets new calls, or NULL if the list is empty. */
+/* A lower rank is better. */
+static unsigned
+entry_rank(const struct entries *list, const struct entry *e)
+{
+	return (entry_usable(list, e) ? 0 : 2) + e->id.follower;
+}
+
+/* Returns the entry that gets new calls, or NULL if there is none. */
 static struct entry *
 entry_preferred(const struct entries *list)
 {
-	struct entry	*e;
+	struct entry	*e, *best = NULL;
 
 	TAILQ_FOREACH(e, list, entry)
-		if (entry_usable(list, e))
-			return e;
-	return TAILQ_FIRST(list);
+		if (!e->excluded && (best == NULL ||
+		    entry_rank(list, e) < entry_rank(list, best)))
+			best = e;
+	return best;
 }
 
 /* ---- other datacenters ---- */
@@ -346,7 +394,7 @@ remote_member(struct servers *s, const struct member *m)
 		TAILQ_INSERT_TAIL(alive ? &r->alive : &r->failed, e, entry);
 		r->shuffle_ms = 0;
 	}
-	entry_set(e, m, &addr);
+	entry_set(s, e, m, &addr);
 }
 
 static void
@@ -378,7 +426,7 @@ servers_remote(struct servers *s, const char *dc, uint64_t now_ms,
 	struct entry	*e;
 
 	*n = 0;
-	if (r == NULL || TAILQ_EMPTY(&r->alive)) {
+	if (r == NULL || entry_preferred(&r->alive) == NULL) {
 		*why = r == NULL ? ERR_NO_DC_PATH :
 		    "Remote DC has no server currently reachable";
 		return NULL;
@@ -442,21 +490,17 @@ servers_end(struct servers *s)
 		if (!e->seen)
 			entry_drop(s, e);
 	remotes_forget(s, NULL);
+	entries_exclude(&s->list, s->following);
+	remotes_exclude(s);
 }
 
-void
-servers_member(struct servers *s, const struct member *m)
+static void
+local_member(struct servers *s, const struct member *m)
 {
 	struct sockaddr_storage	 addr;
 	struct entry		*e;
 	const char		*why;
 
-	if (str_empty(m->name))
-		return;
-	if (m->wan) {
-		remote_member(s, m);
-		return;
-	}
 	name_set_put(&s->alive, m->name, m->status == MEMBER_ALIVE);
 	e = entry_find(s, m->name);
 	/* This server itself is not called over the network. */
@@ -471,7 +515,21 @@ servers_member(struct servers *s, const struct member *m)
 		TAILQ_INSERT_TAIL(&s->list, e, entry);
 		s->n++;
 	}
-	entry_set(e, m, &addr);
+	entry_set(s, e, m, &addr);
+}
+
+void
+servers_member(struct servers *s, const struct member *m)
+{
+	if (str_empty(m->name))
+		return;
+	if (m->wan) {
+		remote_member(s, m);
+		remotes_exclude(s);
+	} else {
+		local_member(s, m);
+		entries_exclude(&s->list, s->following);
+	}
 }
 
 /* ---- the order ---- */
@@ -583,6 +641,17 @@ servers_have_choice(const struct servers *s, const char *dc)
 }
 
 bool
+servers_have_follower(const struct servers *s, const char *dc)
+{
+	const struct entry	*e;
+
+	TAILQ_FOREACH(e, entries_of(s, dc), entry)
+		if (e->id.follower)
+			return true;
+	return dc == NULL && s->following;
+}
+
+bool
 servers_may_have_leader(const struct servers *s, const char *dc)
 {
 	return entry_candidate(entries_of(s, dc)) != NULL;
@@ -673,7 +742,7 @@ entry_successor(const struct entries *list, const struct entry *e)
 	if (e->failed_ms < e->overdue_ms)
 		return NULL;
 	TAILQ_FOREACH(other, list, entry)
-		if (!other->id.suspect && !other->failing &&
+		if (!other->excluded && !other->id.suspect && !other->failing &&
 		    other->passed_ms >= e->failed_ms)
 			break;
 	return other;

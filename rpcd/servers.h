@@ -22,6 +22,7 @@ struct server_id {
 	struct sockaddr_storage	 addr;		/* of its RPC port */
 	bool			 use_tls;	/* says so in its tags */
 	bool			 disco;		/* not Consul's */
+	bool			 follower;	/* it relays to Consul's */
 	bool			 suspect;	/* it has missed a probe */
 	bool			 quiet;		/* the caller logs failures */
 };
@@ -30,6 +31,11 @@ struct servers;
 
 struct servers *servers_new(const char *datacenter);
 void servers_free(struct servers *);
+/*
+ * Call this before the first member if this node is a follower.  It then never
+ * chooses another follower of its datacenter, so that no call goes in a circle.
+ */
+void servers_set_following(struct servers *);
 
 /* gossipd tells the whole list between these: who is not in it is gone. */
 void servers_begin(struct servers *);
@@ -48,7 +54,9 @@ size_t servers_count(const struct servers *);
 size_t servers_nodes(const struct servers *);	/* alive LAN members */
 /*
  * Returns the first server that is neither suspected by gossip nor avoided, or
- * else the first one, or NULL.  Pointers hold until the next change.
+ * else the first one, or NULL.  Followers come after all others.  A Consul
+ * server is never chosen while a server that has taken over is alive.  Pointers
+ * hold until the next change.
  */
 const struct server_id *servers_first(const struct servers *);
 const struct server_id *servers_find(const struct servers *, const char *name);
@@ -68,6 +76,8 @@ bool servers_have_better(const struct servers *, const char *dc,
     const char *name);
 /* Returns true if the datacenter has more than one alive server. */
 bool servers_have_choice(const struct servers *, const char *dc);
+/* Returns true if the datacenter has an alive follower, or this node is one. */
+bool servers_have_follower(const struct servers *, const char *dc);
 /* Returns false if every server there is suspected or failed its last probe. */
 bool servers_may_have_leader(const struct servers *, const char *dc);
 

@@ -1,12 +1,16 @@
 /*
  * Certificates and names, loaded at the start and at every reload.
  */
+#include <openssl/err.h>
+#include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
+#include "common/pki/x509.h"
 #include "rpcd/tls.h"
 
 void
@@ -15,7 +19,24 @@ rpc_tls_clear(struct rpc_tls *t)
 	tls_set_free(t->set);
 	free(t->name);
 	free(t->domain);
+	sk_X509_pop_free(t->server_cas, X509_free);
 	memset(t, 0, sizeof(*t));
+}
+
+void
+rpc_tls_set_server_cas(struct rpc_tls *t, const char *pem)
+{
+	BIO	*bio = BIO_new_mem_buf(pem, -1);
+	X509	*cert;
+
+	if (bio == NULL || (t->server_cas = sk_X509_new_null()) == NULL)
+		fatalx("TLS: out of memory");
+	while ((cert = PEM_read_bio_X509_AUX(bio, NULL, NULL,
+	    crt_no_phrase)) != NULL)
+		if (sk_X509_push(t->server_cas, cert) == 0)
+			fatalx("TLS: out of memory");
+	ERR_clear_error();
+	BIO_free(bio);
 }
 
 void

@@ -15,6 +15,8 @@ struct rpc_tls {
 	struct tls_set	*set;		/* NULL: no TLS at all */
 	char		*name;		/* server.<datacenter>.<domain> */
 	char		*domain;	/* without a dot at its end */
+	/* If this is set, only these CAs can certify a caller as a server. */
+	STACK_OF(X509)	*server_cas;
 };
 
 #define RPC_TLS_NAME_MAX 256
@@ -29,6 +31,8 @@ const char *rpc_tls_name(const struct rpc_tls *, const char *dc,
 int rpc_tls_load(struct rpc_tls *, const struct conf_tls *, const char *dc,
     const char *domain, char *err, size_t errlen);
 void rpc_tls_clear(struct rpc_tls *);
+/* Sets server_cas from PEM text.  Call it after each successful load. */
+void rpc_tls_set_server_cas(struct rpc_tls *, const char *pem);
 /* Adds certificates to the CAs of a configuration. */
 void rpc_tls_add_ca(struct conf_tls *, const char *);
 

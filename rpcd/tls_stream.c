@@ -581,6 +581,20 @@ tls_layer_is_server(void *arg, const char *name)
 }
 
 bool
+tls_layer_has_anchor(void *arg, const STACK_OF(X509) *cas)
+{
+	struct layer	*l = arg;
+	STACK_OF(X509)	*chain = SSL_get0_verified_chain(l->ssl);
+
+	for (int i = 0; i < sk_X509_num(chain); i++)
+		for (int k = 0; k < sk_X509_num(cas); k++)
+			if (X509_cmp(sk_X509_value(chain, i),
+			    sk_X509_value(cas, k)) == 0)
+				return true;
+	return false;
+}
+
+bool
 tls_layer_is_service(void *arg)
 {
 	struct layer	*l = arg;

@@ -53,6 +53,8 @@ void *tls_layer_dial(struct tls_set *, const char *name, uint8_t first,
     char *err, size_t errlen);
 /* Returns true if the peer's certificate is that of a server with this name. */
 bool tls_layer_is_server(void *layer, const char *name);
+/* Returns true if one of these CAs is in the peer's verified chain. */
+bool tls_layer_has_anchor(void *layer, const STACK_OF(X509) *cas);
 /* Returns true if the peer's certificate is the leaf of a Connect service. */
 bool tls_layer_is_service(void *layer);
 /* Has the client shown one at all? */

@@ -22,7 +22,9 @@
 #define TAG_READ_REPLICA	"read_replica"
 /* An agent has this tag while it takes a share of the external checks. */
 #define TAG_EXTERNAL_CHECKS	"external_checks"
-/* A standby that has replaced a Consul server has its RPC port in this tag. */
+/* A follower of Consul's Raft has its RPC port in this tag. */
 #define TAG_STANDBY		"disco_standby"
+/* A server has this tag if it has taken over the data of Consul's servers. */
+#define TAG_TAKEOVER		"disco_takeover"
 
 #endif
