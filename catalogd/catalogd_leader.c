@@ -159,6 +159,9 @@ on_look(void *arg)
 
 	if (c->server != NULL) {
 		server_freshness(c->server, &meta);
+		if (meta.known_leader && c->leader->known_ns == 0)
+			ipc_send(child_link(c->child, PROC_GOSSIPD),
+			    IMSG_PROMOTE, 0, NULL, 0, -1);
 		take(c, meta.known_leader);
 	} else if (c->leader->poll.call == NULL)
 		leader_poll(&c->leader->poll, NULL);

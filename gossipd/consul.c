@@ -14,6 +14,11 @@
 #include "gossipd/consul.h"
 #include "gossipd/swim/tags.h"
 
+/* These keep a follower's tags within the size of a member's meta. */
+#define FEATURES_MAX		8
+#define FEATURE_NAME_MAX	12
+#define FEATURE_VALUE_MAX	99
+
 const uint8_t consul_vsn[VSN_LEN] = { 1, 5, 2, 2, 5, 4 };
 
 static const char why_client_dc[] = "it belongs to another datacenter";
@@ -31,10 +36,41 @@ pair_cmp(const void *a, const void *b)
 	    ((const struct str_pair *)b)->key);
 }
 
+bool
+consul_acts_as_server(const struct conf_agent *a)
+{
+	return a->server || a->follower;
+}
+
+static void
+put_server_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
+{
+	tags_put_number(tags, "port", a->port_rpc);
+	strmap_put(tags, "raft_vsn", "3");
+	if (a->port_wan != 0 && !wan)
+		tags_put_number(tags, "wan_join_port", a->port_wan);
+	if (a->read_replica) {
+		strmap_put(tags, TAG_NONVOTER, "1");
+		strmap_put(tags, TAG_READ_REPLICA, "1");
+	}
+	if (a->use_tls)
+		strmap_put(tags, "use_tls", "1");
+	if (a->follower)
+		return;
+	/* With ft_fs, Consul would write federation states here. */
+	strmap_put(tags, TAG_DISCO, DISCO_VERSION);
+	if (a->takeover)
+		strmap_put(tags, TAG_TAKEOVER, "1");
+	if (a->bootstrap || a->bootstrap_expect == 1)
+		strmap_put(tags, "bootstrap", "1");
+	else if (a->bootstrap_expect > 1)
+		tags_put_number(tags, "expect", a->bootstrap_expect);
+}
+
 static void
 make_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
 {
-	strmap_put(tags, "role", a->server ? "consul" : "node");
+	strmap_put(tags, "role", consul_acts_as_server(a) ? "consul" : "node");
 	strmap_put(tags, "dc", str_or(a->datacenter, ""));
 	strmap_put(tags, "segment", "");
 	strmap_put(tags, "id", str_or(a->node_id, ""));
@@ -52,25 +88,8 @@ make_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
 		strmap_put(tags, TAG_CLAIM, a->claim);
 	if (a->standby && a->takeover)
 		tags_put_number(tags, TAG_STANDBY, a->port_rpc);
-	if (a->server) {
-		tags_put_number(tags, "port", a->port_rpc);
-		strmap_put(tags, "raft_vsn", "3");
-		/* No ft_fs: with it Consul's servers of other datacenters
-		 * would write federation states here. */
-		strmap_put(tags, TAG_DISCO, DISCO_VERSION);
-		if (a->port_wan != 0 && !wan)
-			tags_put_number(tags, "wan_join_port", a->port_wan);
-		if (a->bootstrap || a->bootstrap_expect == 1)
-			strmap_put(tags, "bootstrap", "1");
-		else if (a->bootstrap_expect > 1)
-			tags_put_number(tags, "expect", a->bootstrap_expect);
-		if (a->read_replica) {
-			strmap_put(tags, TAG_NONVOTER, "1");
-			strmap_put(tags, TAG_READ_REPLICA, "1");
-		}
-		if (a->use_tls)
-			strmap_put(tags, "use_tls", "1");
-	}
+	if (consul_acts_as_server(a))
+		put_server_tags(a, wan, tags);
 	qsort(tags->item, tags->n, sizeof(*tags->item), pair_cmp);
 }
 
@@ -84,6 +103,73 @@ void
 consul_tags_wan(const struct conf_agent *a, struct strmap *tags)
 {
 	make_tags(a, true, tags);
+}
+
+/* Returns the version x.y.z at the start of a build as a number, or 0. */
+static unsigned
+build_number(struct span build)
+{
+	char		text[32];
+	unsigned	major, minor, patch;
+
+	if (build.n == 0 || build.n >= sizeof(text))
+		return 0;
+	memcpy(text, build.p, build.n);
+	text[build.n] = '\0';
+	if (sscanf(text, "%3u.%3u.%3u", &major, &minor, &patch) != 3)
+		return 0;
+	return major * 1000000 + minor * 1000 + patch;
+}
+
+struct feature_copy {
+	struct strmap	*to;
+	struct span	 meta;
+	bool		 changed;
+};
+
+static void
+copy_build(struct feature_copy *c, struct span build)
+{
+	unsigned	n = build_number(build);
+	char		text[64];
+
+	if (n <= build_number(span_str(str_or(strmap_get(c->to, "build"),
+	    DISCO_BUILD))))
+		return;
+	(void)snprintf(text, sizeof(text), "%u.%u.%u:" TAG_DISCO DISCO_VERSION,
+	    n / 1000000, n / 1000 % 1000, n % 1000);
+	strmap_put(c->to, "build", text);
+	c->changed = true;
+}
+
+static void
+copy_feature(struct span key, struct span val, void *arg)
+{
+	struct feature_copy	*c = arg;
+	char			*name;
+	int			 n;
+
+	if (span_is(key, "build"))
+		copy_build(c, val);
+	if (key.n <= 3 || key.n > FEATURE_NAME_MAX ||
+	    memcmp(key.p, "ft_", 3) != 0 || c->to->n > FEATURES_MAX)
+		return;
+	name = xmemdup_str(key.p, key.n);
+	if (strmap_get(c->to, name) == NULL && tag_number(c->meta, name, &n) &&
+	    n > 0 && n <= FEATURE_VALUE_MAX) {
+		tags_put_number(c->to, name, (uint64_t)n);
+		c->changed = true;
+	}
+	free(name);
+}
+
+bool
+consul_copy_features(struct strmap *copied, struct span meta)
+{
+	struct feature_copy	c = { copied, meta, false };
+
+	tags_each(meta, copy_feature, &c);
+	return c.changed;
 }
 
 /* Is there a version, x.y.z, somewhere in it? */
@@ -152,7 +238,7 @@ bool
 consul_foreign_server(struct span meta, const char *dc)
 {
 	return consul_valid_server(meta) && tag_is(meta, "dc", dc) &&
-	    !tag_has(meta, TAG_DISCO);
+	    !tag_has(meta, TAG_DISCO) && !tag_has(meta, TAG_STANDBY);
 }
 
 const char *
@@ -165,7 +251,16 @@ consul_server_clash(const struct consul_rules *c, const struct swim_said *a)
 	if (consul_foreign_server(a->meta, c->dc))
 		return "it is a Consul server, and a datacenter cannot mix "
 		    "disco servers with Consul servers";
+	if (c->newcomer && consul_valid_server(a->meta) &&
+	    tag_is(a->meta, "dc", c->dc) && tag_has(a->meta, TAG_STANDBY))
+		return "it follows Consul's servers";
 	return NULL;
+}
+
+static const char *
+refuse_clash(const struct consul_rules *c, const struct swim_said *a)
+{
+	return c->newcomer ? NULL : consul_server_clash(c, a);
 }
 
 const struct swim_said *
@@ -185,16 +280,8 @@ static bool
 build_has_ids(struct span meta)
 {
 	struct span	build;
-	char		text[32];
-	unsigned	major, minor, patch;
 
-	if (!tag_get(meta, "build", &build) || build.n >= sizeof(text))
-		return false;
-	memcpy(text, build.p, build.n);
-	text[build.n] = '\0';
-	if (sscanf(text, "%u.%u.%u", &major, &minor, &patch) != 3)
-		return false;
-	return major * 1000000 + minor * 1000 + patch >= 8005;
+	return tag_get(meta, "build", &build) && build_number(build) >= 8005;
 }
 
 static int
@@ -246,7 +333,7 @@ admit_wan(const struct consul_rules *c, const struct swim_said *a, size_t n)
 			return why_no_server;
 		if (n == 1 && !named_for_wan(&a[i]))
 			return why_lan_name;
-		if (n == 1 && (why = consul_server_clash(c, a)) != NULL)
+		if (n == 1 && (why = refuse_clash(c, a)) != NULL)
 			return why;
 	}
 	return NULL;
@@ -288,7 +375,7 @@ admit_lan(const struct consul_rules *c, const struct swim_said *a, size_t n)
 			continue;
 		why = admit_one(c, &a[i], id);
 		if (why == NULL && n == 1)
-			why = consul_server_clash(c, a);
+			why = refuse_clash(c, a);
 		if (id.n > 0 && ids != NULL && build_has_ids(a[i].meta))
 			ids[nids++] = id;
 	}

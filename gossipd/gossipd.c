@@ -27,6 +27,10 @@ after_turn(void *arg)
 {
 	struct gossipd	*g = arg;
 
+	pool_announce_features(g);
+	/* discod restarts this process, so a join must end first. */
+	if (joins_running(g) == 0)
+		clash_report(g);
 	pool_turn(&g->lan);
 	if (pool_of(g, true) != NULL)
 		pool_turn(&g->wan);
@@ -55,7 +59,7 @@ on_start(struct child *c, void *arg)
 	joins_start(g);
 	if (pool_start(&g->lan) == -1)
 		return;
-	if (g->agent.server && g->agent.port_wan != 0) {
+	if (consul_acts_as_server(&g->agent) && g->agent.port_wan != 0) {
 		if (pool_start(&g->wan) == -1) {
 			files_keyring_undo(&g->lan);
 			return;
@@ -208,6 +212,7 @@ on_stop(struct child *c, void *arg)
 	joins_stop(g);
 	retry_stop(g);
 	hosts_free(g->hosts);
+	strmap_clear(&g->features);
 	schema_clear(&conf_agent_schema, &g->agent);
 	schema_clear(&conf_gossip_schema, &g->conf);
 }

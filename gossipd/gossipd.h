@@ -187,8 +187,10 @@ struct gossipd {
 	bool			 external_checks; /* has that tag */
 	bool			 leaving;
 	bool			 refused;	/* IMSG_REFUSE was sent */
-	bool			 has_log;	/* a server's, of an earlier
-						   life */
+	bool			 has_log;	/* a server's Raft log */
+	bool			 consul_seen;	/* discod is yet to be told */
+	struct strmap		 features;	/* tags that a follower copies */
+	bool			 features_new;	/* they are yet to be sent */
 	unsigned		 link_epoch[PROC_MAX]; /* counts links */
 	TAILQ_HEAD(, link_call)	 link_calls;
 	STAILQ_HEAD(, early)	 early;
@@ -210,6 +212,10 @@ void pool_init(struct gossipd *, struct pool *, bool wan);
 int pool_start(struct pool *);
 /* Tells the members the tags that the configuration makes now. */
 void pool_retag(struct pool *);
+/* On a follower, notes the features that this member's tags announce. */
+void pool_note_features(struct pool *, struct span meta);
+/* Sends the tags again in both pools if there are new features. */
+void pool_announce_features(struct gossipd *);
 void pool_leave(struct pool *);
 void pool_stop(struct pool *);
 /* Sets the pool's timer to what is due next. */
@@ -329,6 +335,12 @@ void retry_flood(struct gossipd *, const struct serf_member *);
 /* gossipd_clash.c */
 /* Before the sandbox hides it: is there a log of servers beside our files? */
 bool clash_log_exists(const struct msg_setup *);
+/* Returns true if this server becomes a follower when it meets Consul's. */
+bool clash_is_newcomer(const struct gossipd *);
+/* catalogd has reported that this server has joined or created a Raft log. */
+void clash_log_begun(struct gossipd *);
+/* Sends IMSG_CONSUL_SEEN if a newcomer has met a Consul server. */
+void clash_report(struct gossipd *);
 /*
  * Others take him for a server that must not be here: asks him, once a minute,
  * and logs an error if he says so himself.

@@ -70,7 +70,8 @@ asked_pool(const struct link_call *a, struct ipc *ipc)
 	struct pool	*p = pool_of(a->g, a->wan);
 
 	if (p == NULL)
-		call_error(ipc, a->id, "%s", a->g->agent.server ?
+		call_error(ipc, a->id, "%s",
+		    consul_acts_as_server(&a->g->agent) ?
 		    "WAN Federation is disabled" :
 		    "Must be a server to join WAN cluster");
 	return p;

@@ -3,10 +3,12 @@
  * either would take the other's log for its own.
  *
  *	a server with a log	starts, logs whom it sees, does not let him in
- *	one without		does not start: it would begin a log beside
- *				theirs.  It asks those whom others name, for
- *				what they name may be gone, or be this host as
- *				it was before
+ *	one without		is a newcomer: it lets them in, and discod makes
+ *				it a follower.  It asks those whom others name,
+ *				for what they name may be gone, or be this host
+ *				as it was before
+ *	one that restores a	does not start, because it would begin a log
+ *	backup or has new keys	beside theirs
  *	a stranger comes	is told why, and is not let in
  *	others name him		is not let in by their word, and asked: disco
  *				may have taken his place, and answers the pings
@@ -35,6 +37,31 @@ clash_log_exists(const struct msg_setup *s)
 	found = replica_dir_has_log(path);
 	free(path);
 	return found;
+}
+
+bool
+clash_is_newcomer(const struct gossipd *g)
+{
+	const struct conf_agent	*a = &g->agent;
+
+	return a->server && !a->takeover && !a->dev && !g->has_log &&
+	    !g->conf.new_keys && str_empty(child_setup(g->child)->restore);
+}
+
+void
+clash_log_begun(struct gossipd *g)
+{
+	g->has_log = true;
+	g->lan.rules.newcomer = g->wan.rules.newcomer = g->consul_seen = false;
+}
+
+void
+clash_report(struct gossipd *g)
+{
+	if (g->consul_seen)
+		ipc_send(child_parent(g->child), IMSG_CONSUL_SEEN, 0, NULL, 0,
+		    -1);
+	g->consul_seen = false;
 }
 
 void
@@ -97,10 +124,15 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 		if (!swim_state_member(&r, &a))
 			continue;
 		p->seen.itself = h.nodes == 1 && is_this_node(p, &a);
+		pool_note_features(p, a.meta);
 		if (consul_server_clash(&p->rules, &a) == NULL)
 			continue;
 		if (h.nodes != 1 && !gaddr_same_ip(&a.addr, &from)) {
 			note_heard(&p->seen, &a.addr);
+			continue;
+		}
+		if (p->rules.newcomer) {
+			p->g->consul_seen = true;
 			continue;
 		}
 		clash_say(p, &a);
@@ -109,5 +141,6 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 		(void)xasprintf(&why, "%.*s: %s", (int)a.name.n,
 		    (const char *)a.name.p, consul_server_clash(&p->rules, &a));
 	}
+	pool_announce_features(p->g);
 	return why;
 }

@@ -429,6 +429,9 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 	case IMSG_MEMBER_GONE:
 		on_member_gone(g, m);
 		break;
+	case IMSG_PROMOTE:
+		clash_log_begun(g);
+		break;
 	case IMSG_EXTERNAL_TAG:
 		offer_external_checks(g, m->body[0] != 0);
 		break;

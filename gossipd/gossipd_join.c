@@ -238,7 +238,8 @@ attempt_start(struct attempt *a)
 
 	a->running = true;
 	a->join->running++;
-	a->looked = !p->rules.server;
+	/* A follower first learns the version that it must announce. */
+	a->looked = !p->rules.server && !p->g->agent.follower;
 	net_exchange(p, &a->to, a->looked ? NET_JOIN : NET_LOOK, attempt_done,
 	    a);
 }

@@ -104,6 +104,7 @@ start_join_ended(struct gossipd *g)
 
 	if (refuse_founding(g, g->start_joins == 1) || --g->start_joins > 0)
 		return;
+	clash_report(g);
 	servers = founding_other_server(g) != NULL;
 	ipc_send(child_parent(g->child), IMSG_JOINED, 0, &servers, 1, -1);
 }
@@ -127,8 +128,8 @@ on_ready_timer(void *arg)
 }
 
 /*
- * A server without a log that finds Consul's servers when it joins does not
- * start.  Once it has reached others, or was up before, it stays.
+ * A server that would begin a log, and cannot follow, does not start if it finds
+ * Consul's servers.  Once it has reached others, or was up before, it stays.
  */
 static bool
 refuse_clash(struct pool *p, unsigned others)
@@ -218,7 +219,7 @@ needs_server(struct pool *p)
 {
 	const struct conf_agent	*a = &p->g->agent;
 
-	if (a->server && (!has_query(&p->retry_join.addrs) ||
+	if (consul_acts_as_server(a) && (!has_query(&p->retry_join.addrs) ||
 	    (a->bootstrap && !p->wan)))
 		return false;
 	return !pool_has_server(p);

@@ -205,7 +205,8 @@ read_allowed(struct pool *p)
 static void
 put_tags(const struct pool *p, struct wbuf *meta)
 {
-	struct strmap	 tags = { 0 };
+	const struct strmap	*copied = &p->g->features;
+	struct strmap		 tags = { 0 };
 
 	if (p->wan)
 		consul_tags_wan(&p->g->agent, &tags);
@@ -213,6 +214,8 @@ put_tags(const struct pool *p, struct wbuf *meta)
 		consul_tags(&p->g->agent, &tags);
 	if (!p->wan && p->g->external_checks)
 		strmap_put(&tags, TAG_EXTERNAL_CHECKS, "1");
+	for (size_t i = 0; i < copied->n; i++)
+		strmap_put(&tags, copied->item[i].key, copied->item[i].val);
 	wb_init(meta, 0);
 	tags_encode(&tags, meta);
 	strmap_clear(&tags);
@@ -226,6 +229,26 @@ pool_retag(struct pool *p)
 	put_tags(p, &meta);
 	serf_retag(p->serf, gossipd_now(), span_of(meta.p, meta.len));
 	wb_free(&meta);
+}
+
+void
+pool_note_features(struct pool *p, struct span meta)
+{
+	struct gossipd	*g = p->g;
+
+	if (g->agent.follower && consul_foreign_server(meta, p->rules.dc))
+		g->features_new |= consul_copy_features(&g->features, meta);
+}
+
+void
+pool_announce_features(struct gossipd *g)
+{
+	if (!g->features_new || g->leaving)
+		return;
+	g->features_new = false;
+	pool_retag(&g->lan);
+	if (pool_of(g, true) != NULL)
+		pool_retag(&g->wan);
 }
 
 static void
@@ -317,7 +340,8 @@ pool_start(struct pool *p)
 		.addr = gaddr_from_sockaddr(&ss),
 		.dc = str_or(a->datacenter, ""), .wan = p->wan,
 		/* After a takeover, the remaining Consul servers cannot lead. */
-		.server = a->server && !a->takeover
+		.server = a->server && !a->takeover,
+		.newcomer = clash_is_newcomer(g)
 	};
 	p->timer = ev_timer_new(g->ev, on_timer, p);
 	p->snapshot_timer = ev_timer_new(g->ev, files_snapshot_flush, p);

@@ -133,7 +133,9 @@ count_version(struct census *c, const struct serf_member *m)
 		g = &c->other_disco;
 		version = mark + strlen(":" TAG_DISCO);
 	}
-	if (group_add(g, m))
+	/* A follower shows the version of Consul's servers before ours. */
+	if ((mark == NULL || strcmp(version, DISCO_VERSION) != 0) &&
+	    group_add(g, m))
 		wb_printf(&g->examples, " (%.*s)",
 		    (int)strspn(version, "0123456789."), version);
 	free(text);

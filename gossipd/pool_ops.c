@@ -170,7 +170,7 @@ on_admit(void *arg, const struct swim_said *a, size_t n, bool join)
 	if (why == NULL && n == 1 && has_many_spellings(p, a->name))
 		why = "too many members have had its name in another case; "
 		    "rename it";
-	if (why != NULL && clash == NULL)
+	if (why != NULL && (clash == NULL || p->rules.newcomer))
 		say_refused(p, a, n, why);
 	return why;
 }
@@ -251,6 +251,7 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 	p->census.current = false;
 	if (ev == SERF_JOINED)
 		rejections_forget(p, &m->id->addr);
+	pool_note_features(p, ident_meta(m->id));
 	remember(p, ev, m);
 	imsg_member(p, m);
 	if (!p->wan && (ev == SERF_JOINED || ev == SERF_UPDATED))

@@ -154,7 +154,7 @@ log_objection(struct server *srv, const char *name, const char *why)
 	    "restoring the backup" : "creating a new cluster", name, why);
 }
 
-/* Returns true if a standby has the data of Consul's servers. */
+/* Returns true if a Consul server or a follower has the cluster's data. */
 static bool
 awaits_takeover(struct server *srv)
 {
@@ -165,6 +165,10 @@ awaits_takeover(struct server *srv)
 		    strmap_get(&row->m.tags, TAG_STANDBY) != NULL) {
 			log_objection(srv, row->m.name, "is a standby with "
 			    "Consul's data; waiting for it to take over");
+			return true;
+		} else if (membership_runs_consul(srv, &row->m)) {
+			log_objection(srv, row->m.name, "runs Consul, and may "
+			    "have the cluster's data");
 			return true;
 		}
 	return false;

@@ -132,6 +132,17 @@ membership_is_peer(const struct server *srv, const struct member *m)
 }
 
 bool
+membership_runs_consul(const struct server *srv, const struct member *m)
+{
+	return m->status == MEMBER_ALIVE &&
+	    strcmp(membership_tag(m, "role"), "consul") == 0 &&
+	    strcmp(membership_tag(m, "dc"),
+	    str_or(srv->agent.datacenter, "")) == 0 &&
+	    strmap_get(&m->tags, "disco") == NULL &&
+	    strmap_get(&m->tags, TAG_STANDBY) == NULL;
+}
+
+bool
 membership_is_self(const struct server *srv, const struct member *m)
 {
 	return strcmp(membership_tag(m, "id"), str_or(srv->agent.node_id, "")) == 0;

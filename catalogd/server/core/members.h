@@ -72,6 +72,8 @@ const char *membership_tag(const struct member *, const char *key);
 bool member_is_read_replica(const struct member *);
 /* Returns true for a disco server in this datacenter. */
 bool membership_is_peer(const struct server *, const struct member *);
+/* Returns true for a live server of this datacenter that runs Consul. */
+bool membership_runs_consul(const struct server *, const struct member *);
 /* Returns true if the member has this server's node ID. */
 bool membership_is_self(const struct server *, const struct member *);
 
