@@ -142,9 +142,13 @@ write_config(struct jw *jw, struct apid *apid)
 	pair(jw, "NodeID", a->node_id);
 	pair(jw, "Revision", "disco" DISCO_VERSION);
 	jw_key(jw, "Server");
-	jw_bool(jw, a->server);
+	jw_bool(jw, a->server || a->follower);
 	if (a->standby) {
 		jw_key(jw, "Standby");
+		jw_bool(jw, true);
+	}
+	if (a->follower) {
+		jw_key(jw, "Follower");
 		jw_bool(jw, true);
 	}
 	pair(jw, "Version", a->version);
@@ -254,7 +258,7 @@ self_members(struct request *r, const uint8_t *body, size_t len)
 	}
 	r->state = self;
 	r->state_free = self_free;
-	if (r->apid->agent.server)
+	if (r->apid->agent.server || r->apid->agent.follower)
 		try_gossipd(r, "Gossip.Members",
 		    &gossip_members_request_schema, &q, self_wan);
 	else

@@ -132,7 +132,7 @@ ep_agent_members(struct request *r)
 		    "version of Consul");
 		return;
 	}
-	if (asks_wan(r) && !r->apid->agent.server) {
+	if (asks_wan(r) && !r->apid->agent.server && !r->apid->agent.follower) {
 		jw = json_of(r);
 		jw_null(jw);
 		reply_json(r, jw);
@@ -314,7 +314,7 @@ ep_operator_keyring(struct request *r)
 		schema_clear(&keyring_args_schema, &args);
 		return;
 	}
-	if (!r->apid->agent.server)
+	if (!r->apid->agent.server && !r->apid->agent.follower)
 		reply_text(r, 500,
 		    "keyring operations must run against a server node");
 	else {
@@ -336,6 +336,11 @@ ep_disco_keyring_rotate(struct request *r)
 {
 	struct keyring_request	 q = { 0 };
 
+	if (r->apid->agent.follower) {
+		reply_text(r, 500, "Consul's servers cannot rotate the gossip "
+		    "key; use keyring -install, -use and -remove");
+		return;
+	}
 	if (!r->apid->agent.server) {
 		reply_text(r, 500,
 		    "keyring operations must run against a server node");

@@ -118,6 +118,11 @@ ep_disco_recover(struct request *r)
 {
 	struct raft_recover_request	q = { 0 };
 
+	if (r->apid->agent.follower) {
+		reply_text(r, 500, "this server follows Consul's Raft, and has "
+		    "no quorum of its own to recover");
+		return;
+	}
 	if (!r->apid->agent.server) {
 		reply_text(r, 500, "recovery must run against a server node");
 		return;

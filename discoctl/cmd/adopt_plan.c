@@ -84,7 +84,8 @@ adopt_view_init(struct adopt_view *v, const struct json *members,
 		h->version = build_tag_version(h->build);
 		h->id = xstrdup(text_of(tags, "id"));
 		h->alive = number_of(m, "Status") == ALIVE;
-		h->server = strcmp(text_of(tags, "role"), "consul") == 0;
+		h->server = strcmp(text_of(tags, "role"), "consul") == 0 &&
+		    *text_of(tags, TAG_STANDBY) == '\0';
 		h->read_replica = *text_of(tags, TAG_NONVOTER) != '\0';
 		h->disco = build_tag_is_disco(h->build);
 		xasprintf(&raft, strchr(h->address, ':') != NULL ? "[%s]:%s" :

@@ -389,6 +389,11 @@ autopilot_report(const struct server *srv)
 		condition_set(CONDITION_SECOND_CLUSTER, foreign, "Its Raft log "
 		    "has another cluster ID than that of the leader %s.",
 		    srv->agent.node_name);
+	SERVER_MEMBERS_FOREACH(row, srv)
+		if (srv->agent.takeover && membership_runs_consul(srv, &row->m))
+			condition_set(CONDITION_CONSUL_LEFT_BEHIND, row->m.name,
+			    "Gossip lists it as alive at %s, although disco's "
+			    "servers have taken over.", row->m.addr);
 	if (!server_established(srv))
 		return;
 	SERVER_MEMBERS_FOREACH(row, srv)

@@ -61,7 +61,7 @@ server_conditions_read(struct server *srv, const void *req,
 	report.has_leader = now.known_leader;
 	strs_clear(&report.servers);
 	SERVER_MEMBERS_FOREACH(row, srv) {
-		if (row->m.status != MEMBER_ALIVE ||
+		if (!row->peer || row->m.status != MEMBER_ALIVE ||
 		    membership_is_self(srv, &row->m))
 			continue;
 		if (member || may_know_server(r->acl, row->m.name))
