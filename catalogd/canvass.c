@@ -4,15 +4,13 @@
  * Each address is polled on its own, so a dead host delays no other.  A poll is
  * a sequence of read-only calls:
  *
- *	Status.Leader			A standby refuses this with "no leader".
- *	Status.RaftStats		These two are sent only if the decision
- *	Operator.RaftGetConfiguration	needs the logs of Consul's servers.
- *	Status.DiscoServer		A standby returns its vote, and a Consul
- *					server does not know the method.
+ *	Status.DiscoServer	A standby returns its vote, which ends the poll.
+ *				A Consul server does not know the method.
+ *	Status.Leader
+ *	Status.RaftStats	This is sent only to Consul's servers.
  *
- * Consul logs the last call as an error, so a plain poll of a known Consul
- * server omits it.  Because it is the last one, it also proves that a disco
- * server has not sent the log.
+ * Consul logs the first call as an error, so a known Consul server does not get
+ * it until it has been silent, or gossip shows that it runs disco.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,21 +25,18 @@
 #include "common/types/names.h"
 
 #define CALL_MS		2000
-#define POLL_MS		250
-#define EXAMINE_MS	1000	/* the pause after a log was fetched */
-
-#define CONSUL_STATS(F, T)						\
-	F(T, UINT, , index, "LastIndex", 0, NULL)			\
-	F(T, UINT, , term, "LastTerm", 0, NULL)
-SCHEMA_DECLARE(consul_stats, CONSUL_STATS)
-SCHEMA_DEFINE(consul_stats, CONSUL_STATS)
+#define POLL_MS		1000
+#define URGENT_MS	100
 
 struct contact {
 	struct canvass		*canvass;
 	struct takeover_peer	 last;
 	struct takeover_peer	 next;	/* The current poll fills this in. */
 	char			*member;	/* its gossip name, or NULL */
-	bool			 disco;		/* It has the tag "disco". */
+	char			*id;		/* of that member */
+	bool			 disco;		/* Its tags show disco. */
+	bool			 refused;	/* the last connection */
+	uint64_t		 heard_ms;	/* or when it was added */
 	uint64_t		 generation;	/* as of the poll's start */
 	struct ev_timer		*timer;
 	struct route_call	*call;
@@ -52,8 +47,8 @@ struct canvass {
 	struct contact		*contacts[TAKEOVER_PEERS_MAX];
 	size_t			 n;
 	char			 own_address[ADDR_TEXT_MAX];
-	uint64_t		 generation;	/* counts changes of votes */
-	bool			 examine;
+	uint64_t		 generation;	/* counts the refreshes */
+	bool			 urgent;
 };
 
 static void	on_poll(void *);
@@ -64,7 +59,6 @@ static void
 peer_clear(struct takeover_peer *p)
 {
 	schema_clear(&takeover_vote_schema, &p->vote);
-	schema_clear(&consul_tail_schema, &p->tail);
 	free(p->leader);
 	*p = (struct takeover_peer){ .address = p->address };
 }
@@ -79,6 +73,7 @@ contact_free(struct contact *c)
 	peer_clear(&c->next);
 	free(c->last.address);
 	free(c->member);
+	free(c->id);
 	free(c);
 }
 
@@ -97,6 +92,7 @@ contact_get(struct canvass *cv, const char *address)
 		return NULL;
 	c = cv->contacts[cv->n++] = xcalloc(1, sizeof(*c));
 	c->canvass = cv;
+	c->heard_ms = ev_now(cv->env.ev);
 	c->last.address = c->next.address = xstrdup(address);
 	c->timer = ev_timer_new(cv->env.ev, on_poll, c);
 	ev_timer_set(c->timer, 0);
@@ -115,11 +111,11 @@ static bool
 is_wanted(const struct canvass *cv, const struct contact *c)
 {
 	if (c->member != NULL || c->last.kind != TAKEOVER_SILENT ||
-	    tail_has_address(cv->env.tail, c->last.address))
+	    tail_at(cv->env.tail, c->last.address) != NULL)
 		return true;
 	for (size_t i = 0; i < cv->n; i++)
-		if (tail_has_address(&cv->contacts[i]->last.vote.tail,
-		    c->last.address))
+		if (tail_at(&cv->contacts[i]->last.vote.tail,
+		    c->last.address) != NULL)
 			return true;
 	return false;
 }
@@ -143,37 +139,37 @@ poll_now(struct canvass *cv)
 			ev_timer_set(cv->contacts[i]->timer, 0);
 }
 
-/* A log that was fetched before a vote was fenced may be out of date. */
-static void
-next_generation(struct canvass *cv)
-{
-	cv->generation++;
-	for (size_t i = 0; i < cv->n; i++)
-		cv->contacts[i]->last.examined = false;
-	if (cv->examine)
-		poll_now(cv);
-}
-
 /* ---- one poll ---- */
 
 static void
 finish(struct contact *c, enum takeover_kind kind)
 {
 	struct canvass	*cv = c->canvass;
-	bool		 changed = !schema_equal(&takeover_vote_schema,
-			    &c->last.vote, &c->next.vote);
+	bool		 fresh = c->generation == cv->generation;
 
 	peer_clear(&c->last);
 	c->last = c->next;
 	c->last.kind = kind;
-	c->last.examined &= c->generation == cv->generation;
+	c->last.examined &= fresh;
 	c->next = (struct takeover_peer){ .address = c->last.address };
-	ev_timer_set(c->timer, c->last.examined ? EXAMINE_MS : POLL_MS);
+	if (kind != TAKEOVER_SILENT)
+		c->heard_ms = ev_now(cv->env.ev);
+	ev_timer_set(c->timer, !fresh ? 0 : cv->urgent ? URGENT_MS : POLL_MS);
+	add_servers(cv, cv->env.tail);
 	add_servers(cv, &c->last.vote.tail);
-	if (changed)
-		next_generation(cv);
 	drop_unwanted(cv);
 	cv->env.polled(cv->env.arg);
+}
+
+static void
+fail(struct contact *c, const char *error)
+{
+	if (c->last.kind != TAKEOVER_SILENT)
+		log_warnx("standby: the server at %s does not respond: %s",
+		    c->last.address, str_or(error, "invalid response"));
+	c->refused = err_is_connection_refused(error);
+	peer_clear(&c->next);
+	finish(c, TAKEOVER_SILENT);
 }
 
 static void
@@ -208,90 +204,21 @@ take_response(struct contact *c, enum call_status status, const uint8_t *body,
 }
 
 static void
-on_identity(enum call_status status, const char *error, const uint8_t *body,
-    size_t len, void *arg)
-{
-	struct contact			*c = arg;
-	struct takeover_exchange	 x;
-	enum takeover_kind		 kind = TAKEOVER_SILENT;
-
-	if (!take_response(c, status, body, len, &takeover_exchange_schema,
-	    &x)) {
-		finish(c, c->next.leader != NULL &&
-		    err_is_unknown_method(error) ? TAKEOVER_CONSUL : kind);
-		return;
-	}
-	if (x.vote == NULL)
-		kind = TAKEOVER_DISCO;
-	else if (x.vote->tail.servers.n <= TAKEOVER_SERVERS_MAX) {
-		kind = TAKEOVER_STANDBY;
-		schema_copy(&takeover_vote_schema, &c->next.vote, x.vote);
-	}
-	schema_clear(&takeover_exchange_schema, &x);
-	finish(c, kind);
-}
-
-static void
-ask_identity(struct contact *c)
-{
-	struct takeover_vote		none = { 0 };
-	struct takeover_exchange	x = { &none };
-
-	ask(c, "Status.DiscoServer", &takeover_exchange_schema, &x,
-	    on_identity);
-}
-
-static void
-on_configuration(enum call_status status, const char *error,
-    const uint8_t *body, size_t len, void *arg)
-{
-	struct contact			*c = arg;
-	struct raft_configuration	 conf;
-
-	if (take_response(c, status, body, len, &raft_configuration_schema,
-	    &conf))
-		c->next.tail.servers = conf.servers;
-	else
-		log_debug("standby: %s does not report its Raft configuration: "
-		    "%s", c->last.address, str_or(error, "invalid response"));
-	ask_identity(c);
-}
-
-/* Only a server in this log's configuration is trusted with the token. */
-static void
-ask_configuration(struct contact *c)
-{
-	const struct canvass_env	*env = &c->canvass->env;
-	struct dc_request		 q = {
-		.datacenter = env->conf->datacenter, .allow_stale = true
-	};
-
-	if (tail_has_address(env->tail, c->last.address))
-		q.token = (char *)(uintptr_t)env->token(env->arg);
-	ask(c, "Operator.RaftGetConfiguration", &dc_request_schema, &q,
-	    on_configuration);
-}
-
-static void
 on_stats(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
 	struct contact		*c = arg;
-	struct consul_stats	 stats;
+	struct raft_stats	 stats;
 
-	(void)error;
-	if (!take_response(c, status, body, len, &consul_stats_schema,
-	    &stats)) {
-		finish(c, TAKEOVER_SILENT);
+	if (!take_response(c, status, body, len, &raft_stats_schema, &stats)) {
+		fail(c, error);
 		return;
 	}
 	c->next.examined = true;
-	c->next.tail.term = stats.term;
-	c->next.tail.index = stats.index;
-	if (stats.index > c->canvass->env.tail->index)
-		ask_configuration(c);
-	else
-		ask_identity(c);
+	c->next.term = stats.last_term;
+	c->next.index = stats.last_index;
+	schema_clear(&raft_stats_schema, &stats);
+	finish(c, TAKEOVER_CONSUL);
 }
 
 static void
@@ -304,37 +231,73 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 	size_t		 n = 0;
 
 	c->call = NULL;
-	if (status != CALL_OK && err_is_no_leader(error)) {
-		ask_identity(c);
-		return;
-	}
 	rb_init(&r, body, status == CALL_OK ? len : 0);
 	leader = mp_get_raw(&r, &n);
 	if (!rb_ok(&r) || n >= ADDR_TEXT_MAX) {
-		if (c->last.kind != TAKEOVER_SILENT)
-			log_warnx("standby: the server at %s does not respond: "
-			    "%s", c->last.address,
-			    str_or(error, "invalid response"));
-		finish(c, TAKEOVER_SILENT);
+		fail(c, error);
 		return;
 	}
 	c->next.leader = n > 0 ? xmemdup_str(leader, n) : xstrdup("");
-	if (c->last.kind != TAKEOVER_CONSUL || c->disco)
-		ask_identity(c);
-	else if (c->canvass->examine &&
-	    strcmp(c->next.leader, c->last.address) != 0)
+	if (c->next.kind == TAKEOVER_CONSUL)
 		ask(c, "Status.RaftStats", NULL, NULL, on_stats);
 	else
-		finish(c, TAKEOVER_CONSUL);
+		finish(c, c->next.kind);
+}
+
+static void
+ask_leader(struct contact *c, enum takeover_kind kind)
+{
+	c->next.kind = kind;
+	ask(c, "Status.Leader", NULL, NULL, on_leader);
+}
+
+static void
+take_vote(struct contact *c, const struct takeover_vote *vote)
+{
+	schema_copy(&takeover_vote_schema, &c->next.vote, vote);
+	c->next.examined = vote->follower && !vote->fenced;
+	c->next.term = vote->tail.term;
+	c->next.index = vote->tail.index;
+	finish(c, TAKEOVER_STANDBY);
+}
+
+static void
+on_identity(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct contact			*c = arg;
+	struct takeover_exchange	 x;
+
+	if (!take_response(c, status, body, len, &takeover_exchange_schema,
+	    &x)) {
+		if (err_is_unknown_method(error))
+			ask_leader(c, TAKEOVER_CONSUL);
+		else
+			fail(c, error);
+		return;
+	}
+	if (x.vote == NULL)
+		ask_leader(c, TAKEOVER_DISCO);
+	else if (x.vote->tail.servers.n <= TAKEOVER_SERVERS_MAX)
+		take_vote(c, x.vote);
+	else
+		fail(c, NULL);
+	schema_clear(&takeover_exchange_schema, &x);
 }
 
 static void
 on_poll(void *arg)
 {
-	struct contact	*c = arg;
+	struct contact			*c = arg;
+	struct takeover_vote		 none = { 0 };
+	struct takeover_exchange	 x = { &none };
 
 	c->generation = c->canvass->generation;
-	ask(c, "Status.Leader", NULL, NULL, on_leader);
+	if (c->last.kind == TAKEOVER_CONSUL && !c->disco)
+		ask_leader(c, TAKEOVER_CONSUL);
+	else
+		ask(c, "Status.DiscoServer", &takeover_exchange_schema, &x,
+		    on_identity);
 }
 
 /* ---- the interface ---- */
@@ -370,6 +333,7 @@ canvass_member(struct canvass *cv, const struct member *m)
 		c = cv->contacts[i];
 		if (c->member != NULL && strcmp(c->member, m->name) == 0) {
 			str_set(&c->member, NULL);
+			str_set(&c->id, NULL);
 			c->disco = false;
 		}
 	}
@@ -382,29 +346,41 @@ canvass_member(struct canvass *cv, const struct member *m)
 	if ((c = contact_get(cv, address)) == NULL)
 		return;
 	str_set(&c->member, m->name);
-	c->disco = strmap_get(&m->tags, "disco") != NULL;
+	str_set(&c->id, membership_tag(m, "id"));
+	c->disco = strmap_get(&m->tags, "disco") != NULL ||
+	    strmap_get(&m->tags, TAG_STANDBY) != NULL;
 }
 
 void
-canvass_vote_changed(struct canvass *cv)
+canvass_refresh(struct canvass *cv)
 {
 	add_servers(cv, cv->env.tail);
-	next_generation(cv);
+	cv->generation++;
+	for (size_t i = 0; i < cv->n; i++)
+		cv->contacts[i]->last.examined = false;
+	poll_now(cv);
 }
 
 void
-canvass_set_examine(struct canvass *cv, bool examine)
+canvass_set_urgent(struct canvass *cv, bool urgent)
 {
-	if (examine && !cv->examine)
-		poll_now(cv);
-	cv->examine = examine;
+	if (urgent && !cv->urgent)
+		canvass_refresh(cv);
+	cv->urgent = urgent;
 }
 
 size_t
 canvass_list(const struct canvass *cv,
     struct takeover_peer peers[TAKEOVER_PEERS_MAX])
 {
-	for (size_t i = 0; i < cv->n; i++)
-		peers[i] = cv->contacts[i]->last;
+	const struct contact	*c;
+
+	for (size_t i = 0; i < cv->n; i++) {
+		c = cv->contacts[i];
+		peers[i] = c->last;
+		peers[i].id = c->id;
+		peers[i].gone = c->refused ||
+		    ev_now(cv->env.ev) - c->heard_ms >= cv->env.timeout_ms;
+	}
 	return cv->n;
 }

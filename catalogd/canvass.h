@@ -17,8 +17,7 @@ struct canvass_env {
 	const struct conf_agent	*conf;
 	/* This is the standby's own log, which is empty until it is known. */
 	const struct consul_tail *tail;
-	/* Returns the token with which to read Consul's configuration. */
-	const char		*(*token)(void *arg);
+	uint64_t		 timeout_ms;	/* Consul's heartbeat timeout */
 	/* This is called whenever a poll has ended. */
 	void			 (*polled)(void *arg);
 	void			*arg;
@@ -29,10 +28,10 @@ void canvass_free(struct canvass *);
 
 /* Adds or drops the address of a LAN member. This is the only use of gossip. */
 void canvass_member(struct canvass *, const struct member *);
-/* Call this when the standby's own vote has arrived or changed. */
-void canvass_vote_changed(struct canvass *);
-/* Sets whether the polls also fetch the logs of Consul's servers. */
-void canvass_set_examine(struct canvass *, bool);
+/* Polls at once.  A log counts as examined only after a poll that begins now. */
+void canvass_refresh(struct canvass *);
+/* Polls ten times as often while there is no leader. */
+void canvass_set_urgent(struct canvass *, bool);
 
 /* Copies the responses, and returns their number. The strings are borrowed. */
 size_t canvass_list(const struct canvass *,

@@ -25,6 +25,7 @@
 #include "catalogd/containers.h"
 #include "catalogd/examine.h"
 #include "catalogd/external/externals.h"
+#include "catalogd/follower/voter.h"
 #include "catalogd/handlers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
@@ -204,6 +205,8 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	snprintf(n, sizeof(n), "%zu", c->lan.nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
+	if (takeover_voter(c->takeover) != NULL)
+		voter_stats(takeover_voter(c->takeover), m);
 }
 
 static void
@@ -372,6 +375,8 @@ on_prepare(struct child *child, void *arg)
 
 	if (!str_empty(s->restore))
 		c->origin = origin_open(s->restore, s->restore_found);
+	else if (!str_empty(s->consul_dir))
+		c->origin = origin_open_to_copy(s->consul_dir);
 }
 
 /* Only a new process can load the backup, so discod restarts this one. */
@@ -655,6 +660,7 @@ static void
 on_start(struct child *child, void *arg)
 {
 	struct catalogd	*c = arg;
+	char		 err[1024];
 
 	c->child = child;
 	c->ev = child_ev(child);
@@ -675,10 +681,11 @@ on_start(struct child *child, void *arg)
 	c->started = true;
 	catalogd_mesh_start(c);
 	leader_start(c);
-	if (c->conf.standby && c->conf.takeover)
-		c->takeover = takeover_new(c);
-	else if (c->conf.standby)
+	if (c->conf.standby && !c->conf.takeover)
 		standby_start(c);
+	else if (c->conf.standby &&
+	    (c->takeover = takeover_new(c, err, sizeof(err))) == NULL)
+		child_refuse(child, "%s", err);
 	phases_start(c);
 	roots_start(c);
 	if (c->cat.serve_sidecars)
@@ -747,7 +754,8 @@ on_leave(struct child *child, void *arg)
 	coord_send_stop(c->coord);
 	if (c->server != NULL)
 		server_leave(c->server, on_handed_over, c);
-	else if (c->conf.use_acl && c->lan.nservers > 0 && owns_node(c))
+	else if (c->conf.use_acl && !c->conf.follower && c->lan.nservers > 0 &&
+	    owns_node(c))
 		deregister_self(c);
 	else
 		child_left(child);

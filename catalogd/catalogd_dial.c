@@ -7,8 +7,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "catalogd/follower/voter.h"
+#include "catalogd/follower/links.h"
 #include "catalogd/handlers.h"
 #include "catalogd/server/stream/listener.h"
+#include "catalogd/takeover.h"
 
 enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5, KIND_GRPC = 8 };
 
@@ -65,7 +68,8 @@ catalogd_dial_stream(uint32_t id, void *arg)
 void
 catalogd_on_peer(struct catalogd *c, const struct imsg *im)
 {
-	char	*from;
+	struct voter	*voter = takeover_voter(c->takeover);
+	char		*from;
 
 	if (im->fd == -1)
 		return;
@@ -76,6 +80,8 @@ catalogd_on_peer(struct catalogd *c, const struct imsg *im)
 		exchanges_serve(c->exchanges, im->fd, from, NULL, false);
 	else if (c->server != NULL && im->body[0] == KIND_GRPC)
 		listener_accept(c->server, im->fd, from);
+	else if (voter != NULL && im->body[0] == KIND_RAFT)
+		voter_accept(voter, im->fd, from);
 	else
 		close(im->fd);
 	free(from);
@@ -92,6 +98,9 @@ catalogd_on_dialed(struct catalogd *c, const struct imsg *im)
 		exchanges_dialed(c->exchanges, im->id, im->fd, why);
 	else if (c->server != NULL)
 		server_dialed(c->server, im->id, im->fd, why);
+	else if ((im->id & LINKS_DIAL) != 0 &&
+	    takeover_voter(c->takeover) != NULL)
+		voter_dialed(takeover_voter(c->takeover), im->id, im->fd);
 	else
 		channel_dialed(lists_channel(c->lists), im->id, im->fd, why);
 	free(why);

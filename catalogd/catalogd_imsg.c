@@ -7,6 +7,7 @@
 #include "catalogd/catalogd_notes.h"
 #include "catalogd/containers.h"
 #include "catalogd/external/externals.h"
+#include "catalogd/follower/voter.h"
 #include "catalogd/handlers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -100,6 +101,8 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 		else
 			channel_dial_lost(lists_channel(c->lists));
 		exchanges_dials_lost(c->exchanges);
+		if (takeover_voter(c->takeover) != NULL)
+			voter_dialed(takeover_voter(c->takeover), 0, -1);
 	}
 	if (peer == PROC_CHECKD)
 		catalogd_mesh_link(c);

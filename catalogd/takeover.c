@@ -1,160 +1,383 @@
 /*
- * A standby that has replaced a Consul server.  See takeover.h.
+ * A standby that has replaced or joined Consul's servers.  See takeover.h.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/canvass.h"
+#include "catalogd/follower/voter.h"
+#include "catalogd/handlers.h"
+#include "catalogd/server/core/members.h"
 #include "catalogd/takeover.h"
+#include "catalogd/takeover_text.h"
+#include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
+#include "common/takeover/fence.h"
 #include "common/types/errors.h"
 
+#define REVIEW_MS	200
 #define REPEAT_MS	5000	/* discod has logged why a step failed. */
+#define TRIAL_MS	600000	/* between trials of a log that changes */
+#define RETRIAL_MS	10000	/* after a trial that has failed */
+#define HEARTBEAT_MS	1000	/* times performance.raft_multiplier */
 
 struct takeover {
 	struct catalogd		*catalogd;
 	struct canvass		*canvass;
+	/* Both are NULL for a vote that has no log, or the log of version 0.7. */
+	struct voter		*voter;
+	struct trial		*trial;
+	struct ev_timer		*timer;
 	struct takeover_state	 state;		/* The ID is NULL at first. */
+	bool			 ready;		/* as in struct takeover_vote */
 	uint64_t		 repeat_ms;	/* A step is under way until then. */
+	uint64_t		 release_ms;	/* A stop waits until then. */
 	char			*waiting;	/* It was logged last, or is NULL. */
-	bool			 consul_leads;
+	char			*outlook;	/* NULL unless Consul leads */
 };
 
-/* Returns the sentences that explain a wait.  The caller frees them. */
-static char *
-describe_wait(const struct takeover_decision *d)
-{
-	static const char *const half[] = {
-		[WAIT_HALF_SILENT] = "does not respond as a Consul server",
-		[WAIT_HALF_LEADER] = "still reports a leader",
-		[WAIT_HALF_DIFFERS] = "has a log with another term or other "
-		    "servers",
-		[WAIT_HALF_UNKNOWN] = "has a longer log and does not report "
-		    "its Raft configuration"
-	};
-	char	*text = NULL;
+/* The other servers' responses, and the logs that they have reported. */
+struct survey {
+	struct takeover_peer		peer[TAKEOVER_PEERS_MAX];
+	struct follower_position	position[TAKEOVER_PEERS_MAX];
+	size_t				npeers, npositions;
+};
 
-	switch (d->wait) {
-	case WAIT_RESPONSES:
-		break;
-	case WAIT_CONSUL_LEADS:
-		xasprintf(&text, "The Consul server at %s is the leader.",
-		    d->subject);
-		break;
-	case WAIT_VOTES:
-		xasprintf(&text, "The standbys that respond have %zu of "
-		    "Consul's %zu votes.", d->votes, d->voters);
-		break;
-	case WAIT_HALF_SILENT:
-	case WAIT_HALF_LEADER:
-	case WAIT_HALF_DIFFERS:
-	case WAIT_HALF_UNKNOWN:
-		xasprintf(&text, "The standbys have only half of Consul's %zu "
-		    "votes, and the server at %s %s.", d->voters,
-		    str_or(d->subject, ""), half[d->wait]);
-		break;
-	case WAIT_CONFIRMATION:
-		text = xstrdup("The standbys have enough votes, but some have "
-		    "not confirmed theirs.");
-		break;
-	case WAIT_SUCCESSOR:
-		xasprintf(&text, "This standby has given its vote to the one "
-		    "with the node ID %s, which does not lead yet.",
-		    d->subject);
-		break;
-	case WAIT_SPENT:
-		text = xstrdup("This host has no current Raft log and no vote, "
-		    "and no disco server reports a leader.");
-		break;
-	}
-	return text;
+static void
+take_survey(const struct takeover *t, struct survey *s)
+{
+	const struct takeover_peer	*p;
+
+	s->npeers = canvass_list(t->canvass, s->peer);
+	s->npositions = 0;
+	for (p = s->peer; p < s->peer + s->npeers; p++)
+		if (p->examined)
+			s->position[s->npositions++] = (struct follower_position){
+				p->id, p->address, p->leader, p->term, p->index,
+				p->kind == TAKEOVER_CONSUL
+			};
 }
+
+static const struct consul_tail *
+own_tail(const struct takeover *t)
+{
+	return t->voter != NULL ? voter_tail(t->voter) :
+	    &t->state.vote.tail;
+}
+
+/* The result borrows everything. */
+static struct takeover_vote
+own_vote(const struct takeover *t)
+{
+	struct takeover_vote	vote = t->state.vote;
+
+	vote.tail = *own_tail(t);
+	vote.follower = t->voter != NULL;
+	vote.ready = t->ready;
+	return vote;
+}
+
+static void
+request_step(struct takeover *t, enum takeover_action action,
+    const char *successor)
+{
+	struct wbuf	w;
+
+	t->repeat_ms = ev_now(t->catalogd->ev) + REPEAT_MS;
+	wb_init(&w, 0);
+	wb_u8(&w, (uint8_t)action);
+	wb_str(&w, str_or(successor, ""));
+	ipc_send(child_parent(t->catalogd->child), IMSG_TAKEOVER, 0, w.p, w.len,
+	    -1);
+	wb_free(&w);
+}
+
+/* ---- the trial import ---- */
+
+static bool
+is_tried(const struct takeover *t)
+{
+	const struct trial_result	*r = trial_result(t->trial);
+	const struct consul_tail	*tail = &voter_state(t->voter)->log.tail;
+
+	return r->index == tail->index && r->term == tail->term;
+}
+
+/* Returns true if the last trial rules out a takeover. */
+static bool
+is_blocked(const struct takeover *t)
+{
+	const struct trial_result	*r = trial_result(t->trial);
+
+	return r->error != NULL || (r->features != NULL && !t->state.accept_loss);
+}
+
+static void
+review_trial(struct takeover *t, bool now)
+{
+	const struct trial_result	*r = trial_result(t->trial);
+	const struct consul_copy	*log = &voter_state(t->voter)->log;
+	uint64_t			 age = ev_now(t->catalogd->ev) - r->ended_ms;
+	bool				 due;
+
+	/* An operator who has removed a feature should soon see the result. */
+	if (is_tried(t))
+		due = r->error != NULL && age >= RETRIAL_MS;
+	else
+		due = now || r->index == 0 || r->snapshot != log->snapshot.index ||
+		    age >= (is_blocked(t) ? RETRIAL_MS : TRIAL_MS);
+	if (due && log->tail.index != 0)
+		trial_run(t->trial, log);
+}
+
+/* ---- the decision ---- */
 
 static void
 note_wait(struct takeover *t, const struct takeover_decision *d)
 {
-	char	*text = describe_wait(d);
+	char	*text = takeover_describe_wait(d,
+		    str_or(t->catalogd->conf.data_dir, ""));
 
+	if (text == NULL && d->consul_gone && is_tried(t) && is_blocked(t))
+		text = takeover_describe_loss(trial_result(t->trial));
 	if (text == NULL)
 		return;
 	if (t->waiting == NULL || strcmp(text, t->waiting) != 0)
 		log_info("standby: waiting to take over from Consul. %s", text);
 	free(t->waiting);
 	t->waiting = text;
-	t->consul_leads = d->wait == WAIT_CONSUL_LEADS;
+	str_set(&t->outlook, NULL);
+	if (d->wait == WAIT_CONSUL_LEADS)
+		t->outlook = t->trial == NULL ? xstrdup("") :
+		    takeover_describe_outlook(d, trial_result(t->trial));
+}
+
+/* A Consul server that has left would hold its clients' calls until it exits. */
+static void
+retire(struct takeover *t, const struct survey *s)
+{
+	for (size_t i = 0; i < s->npositions; i++)
+		if (s->position[i].consul &&
+		    tail_at(own_tail(t), s->position[i].address) == NULL)
+			voter_redirect(t->voter, s->position[i].address);
+	voter_retire(t->voter);
 }
 
 static void
-request_step(struct takeover *t, const struct takeover_decision *d)
+act(struct takeover *t, const struct takeover_decision *d)
 {
-	uint64_t	now = ev_now(t->catalogd->ev);
-	struct wbuf	w;
-
-	if (now < t->repeat_ms)
+	if (ev_now(t->catalogd->ev) < t->repeat_ms)
 		return;
-	t->repeat_ms = now + REPEAT_MS;
 	if (d->action == TAKEOVER_JOIN)
 		log_info("standby: the disco server at %s reports a leader",
 		    d->subject);
 	else if (d->action != TAKEOVER_DELEGATE)
-		log_info("standby: the standbys have %s%zu of Consul's %zu "
-		    "votes, and Consul can no longer commit",
-		    d->action == TAKEOVER_FOUND ? "confirmed " : "", d->votes,
-		    d->voters);
-	wb_init(&w, 0);
-	wb_u8(&w, (uint8_t)d->action);
-	if (d->action == TAKEOVER_DELEGATE)
-		wb_str(&w, d->subject);
-	ipc_send(child_parent(t->catalogd->child), IMSG_TAKEOVER, 0, w.p, w.len,
-	    -1);
-	wb_free(&w);
+		log_info("standby: disco's servers have %s%zu of Consul's %zu "
+		    "votes", d->action == TAKEOVER_FOUND ? "confirmed " : "",
+		    d->votes, d->voters);
+	request_step(t, d->action,
+	    d->action == TAKEOVER_DELEGATE ? d->subject : NULL);
+}
+
+static struct takeover_decision
+decide(const struct takeover *t, const struct survey *s)
+{
+	const struct takeover_vote	vote = own_vote(t);
+
+	return takeover_decide(&vote, s->peer, s->npeers);
+}
+
+/* Returns the next step of a follower whose log is not final yet. */
+static struct takeover_decision
+follow(struct takeover *t, const struct survey *s)
+{
+	const struct follower_core	*core = voter_state(t->voter);
+	struct takeover_decision	 d = decide(t, s);
+	bool				 quiet = !follower_hears_leader(core,
+					    ev_now(t->catalogd->ev),
+					    FOLLOWER_QUIET_MS);
+
+	canvass_set_urgent(t->canvass, !follower_hears_leader(core,
+	    ev_now(t->catalogd->ev), FOLLOWER_QUIET_MS / 2) &&
+	    core->log.tail.index != 0);
+	if (core->role != FOLLOWER_RETIRED) {
+		review_trial(t, d.consul_gone && quiet);
+		t->ready = d.consul_gone && quiet && is_tried(t) && !is_blocked(t);
+		voter_review(t->voter, s->position, s->npositions,
+		    is_blocked(t));
+		d = decide(t, s);
+		if (d.action == TAKEOVER_FENCE)
+			retire(t, s);
+		else if (!quiet) {
+			d.action = TAKEOVER_WAIT;
+			d.wait = WAIT_CONSUL_LEADS;
+			d.subject = core->leader;
+		}
+	}
+	if (core->role == FOLLOWER_RETIRED) {
+		d.action = voter_is_idle(t->voter) ? TAKEOVER_FENCE :
+		    TAKEOVER_WAIT;
+		d.wait = WAIT_RESPONSES;
+	}
+	return d;
+}
+
+/* At a clean stop, lets Consul start again if this server's promises are void. */
+static void
+review_release(struct takeover *t, const struct survey *s)
+{
+	const char	*why = follower_release_obstacle(
+			    voter_state(t->voter), &t->state.vote.tail,
+			    s->position, s->npositions);
+	char		*fence;
+
+	if (why != NULL && ev_now(t->catalogd->ev) < t->release_ms)
+		return;
+	t->release_ms = 0;
+	request_step(t, why == NULL ? TAKEOVER_RELEASE : TAKEOVER_WAIT, NULL);
+	if (why == NULL)
+		return;
+	fence = fence_path(str_or(t->catalogd->conf.data_dir, ""));
+	log_warnx("follower: keeping %s, because %s; Consul cannot start on "
+	    "this data directory", fence, why);
+	free(fence);
 }
 
 static void
-decide(void *arg)
+review(void *arg)
 {
 	struct takeover			*t = arg;
-	struct takeover_peer		 peers[TAKEOVER_PEERS_MAX];
+	const struct takeover_vote	*vote = &t->state.vote;
 	struct takeover_decision	 d;
+	struct survey			 s;
 
-	if (t->state.vote.id == NULL || t->catalogd->leaving)
+	if (vote->id == NULL)
 		return;
-	d = takeover_decide(&t->state.vote, peers,
-	    canvass_list(t->canvass, peers));
-	canvass_set_examine(t->canvass, d.examine);
+	ev_timer_set(t->timer, REVIEW_MS);
+	take_survey(t, &s);
+	if (t->state.stopping) {
+		if (t->release_ms != 0)
+			review_release(t, &s);
+		return;
+	}
+	if (t->catalogd->leaving)
+		return;
+	if (t->voter == NULL || vote->fenced)
+		d = decide(t, &s);
+	else if (vote->follower)
+		d = follow(t, &s);
+	else {
+		if (ev_now(t->catalogd->ev) >= t->repeat_ms)
+			request_step(t, TAKEOVER_FOLLOW, NULL);
+		return;
+	}
 	if (d.action == TAKEOVER_WAIT)
 		note_wait(t, &d);
 	else
-		request_step(t, &d);
+		act(t, &d);
 }
 
-/* The data of a secondary datacenter may have no management token. */
-static const char *
-choose_token(void *arg)
+void
+takeover_on_vote(struct takeover *t, const struct imsg *m)
 {
-	const struct takeover	*t = arg;
-	const char		*token = t->state.token;
+	const struct takeover_vote	*vote;
+	struct takeover_state		 state;
 
-	if (str_empty(token))
-		token = tokens_get(t->catalogd->tokens, TOKEN_REPLICATION);
-	return str_empty(token) ?
-	    tokens_get(t->catalogd->tokens, TOKEN_AGENT) : token;
+	if (t == NULL || !imsg_read(m, &takeover_state_schema, &state))
+		return;
+	schema_clear(&takeover_state_schema, &t->state);
+	t->state = state;
+	t->repeat_ms = 0;
+	vote = &t->state.vote;
+	if (t->voter != NULL && (vote->fenced || state.stopping))
+		voter_retire(t->voter);
+	else if (t->voter != NULL && vote->follower)
+		voter_begin(t->voter);
+	if (t->voter != NULL && state.stopping)
+		t->release_ms = ev_now(t->catalogd->ev) + TAKEOVER_RELEASE_MS;
+	canvass_set_urgent(t->canvass, true);
+	canvass_refresh(t->canvass);
+	review(t);
+}
+
+/* ---- the lifecycle ---- */
+
+static void
+on_dial(uint32_t id, const char *address, void *arg)
+{
+	struct takeover	*t = arg;
+
+	catalogd_dial(id, address, t->catalogd);
+}
+
+static void
+on_poll(void *arg)
+{
+	struct takeover	*t = arg;
+
+	canvass_refresh(t->canvass);
+}
+
+static uint64_t
+heartbeat_timeout(const struct catalogd *c)
+{
+	return HEARTBEAT_MS * (c->cat.raft_multiplier > 0 ?
+	    c->cat.raft_multiplier : 1);
+}
+
+static struct voter *
+open_follower(struct takeover *t, char *err, size_t errlen)
+{
+	struct catalogd		*c = t->catalogd;
+	struct consul_copy	 copy = { 0 };
+	struct voter		*f = NULL;
+	char			 address[ADDR_TEXT_MAX], *dir, *shown;
+	struct voter_env	 env = {
+		.ev = c->ev, .id = c->conf.node_id, .address = address,
+		.timeout_ms = heartbeat_timeout(c), .dial = on_dial,
+		.poll = on_poll, .arg = t
+	};
+
+	rpc_addr_text(str_or(c->conf.advertise_addr, ""),
+	    (unsigned)c->conf.port_rpc, address, sizeof(address));
+	xasprintf(&dir, "%s/" FOLLOWER_DIR, child_dir(c->child));
+	xasprintf(&shown, "%s/" FOLLOWER_PATH, c->conf.data_dir);
+	env.dir = dir;
+	env.shown = shown;
+	if (c->origin == NULL || origin_copy(c->origin, &copy, err, errlen) == 0)
+		f = voter_open(&env, &copy, err, errlen);
+	copy_clear(&copy);
+	origin_free(c->origin);
+	c->origin = NULL;
+	child_give_back(c->child);
+	free(dir);
+	free(shown);
+	return f;
 }
 
 struct takeover *
-takeover_new(struct catalogd *c)
+takeover_new(struct catalogd *c, char *err, size_t errlen)
 {
 	struct takeover		*t = xcalloc(1, sizeof(*t));
-	const struct canvass_env env = {
+	struct canvass_env	 env = {
 		.ev = c->ev, .route = c->route, .conf = &c->conf,
-		.tail = &t->state.vote.tail, .token = choose_token,
-		.polled = decide, .arg = t
+		.timeout_ms = heartbeat_timeout(c), .polled = review, .arg = t
 	};
 
 	t->catalogd = c;
+	if (c->conf.follower) {
+		if ((t->voter = open_follower(t, err, errlen)) == NULL) {
+			free(t);
+			return NULL;
+		}
+		t->trial = trial_new(c->ev, review, t);
+	}
+	env.tail = own_tail(t);
 	t->canvass = canvass_new(&env);
+	t->timer = ev_timer_new(c->ev, review, t);
 	return t;
 }
 
@@ -164,8 +387,12 @@ takeover_free(struct takeover *t)
 	if (t == NULL)
 		return;
 	canvass_free(t->canvass);
+	trial_free(t->trial);
+	voter_free(t->voter);
+	ev_timer_free(t->timer);
 	schema_clear(&takeover_state_schema, &t->state);
 	free(t->waiting);
+	free(t->outlook);
 	free(t);
 }
 
@@ -176,38 +403,48 @@ takeover_on_member(struct takeover *t, const struct member *m)
 		canvass_member(t->canvass, m);
 }
 
-void
-takeover_on_vote(struct takeover *t, const struct imsg *m)
+struct voter *
+takeover_voter(const struct takeover *t)
 {
-	struct takeover_state	state;
-
-	if (t == NULL || !imsg_read(m, &takeover_state_schema, &state))
-		return;
-	schema_clear(&takeover_state_schema, &t->state);
-	t->state = state;
-	t->repeat_ms = 0;
-	canvass_vote_changed(t->canvass);
-	decide(t);
+	return t != NULL ? t->voter : NULL;
 }
+
+/* ---- reports and calls ---- */
 
 void
 takeover_report(const struct takeover *t)
 {
-	if (t != NULL && t->waiting != NULL)
-		condition_set(t->consul_leads ? CONDITION_STANDBY_WAITING :
-		    CONDITION_TAKEOVER_BLOCKED, "", "%s", t->waiting);
+	char	*loss;
+	int	 error;
+
+	if (t == NULL || t->waiting == NULL)
+		return;
+	if (t->outlook != NULL)
+		condition_set(CONDITION_STANDBY_WAITING, "", "%s %s", t->waiting,
+		    t->outlook);
+	else
+		condition_set(CONDITION_TAKEOVER_BLOCKED, "", "%s", t->waiting);
+	if (t->voter == NULL)
+		return;
+	if ((error = voter_disk_error(t->voter)) != 0)
+		condition_set(CONDITION_TAKEOVER_BLOCKED, "", "This server "
+		    "cannot write its copy of Consul's log: %s.",
+		    strerror(error));
+	if (is_blocked(t) &&
+	    (loss = takeover_describe_loss(trial_result(t->trial))) != NULL) {
+		condition_set(CONDITION_TAKEOVER_LOSS, "", "%s", loss);
+		free(loss);
+	}
 }
 
 /* A server that takes this node for a server too must not get a response. */
 static bool
-asks_for_vote(const struct msg_call *head, const uint8_t *body, size_t len)
+asks_for_vote(const uint8_t *body, size_t len)
 {
-	const struct method		*m = method_find(str_or(head->method, ""));
-	struct takeover_exchange	 x;
-	bool				 asks;
+	struct takeover_exchange	x;
+	bool				asks;
 
-	if (m == NULL || m->id != METHOD_status_disco_server ||
-	    schema_decode_all(&takeover_exchange_schema, body, len, &x,
+	if (schema_decode_all(&takeover_exchange_schema, body, len, &x,
 	    NULL) == -1)
 		return false;
 	asks = x.vote != NULL;
@@ -215,20 +452,44 @@ asks_for_vote(const struct msg_call *head, const uint8_t *body, size_t len)
 	return asks;
 }
 
+static void
+answer_stats(const struct takeover *t, struct ipc *link, uint32_t id)
+{
+	char			contact[32];
+	struct raft_stats	stats = {
+		contact, own_tail(t)->index, own_tail(t)->term
+	};
+
+	voter_last_contact(t->voter, contact, sizeof(contact));
+	call_answer_schema(link, id, &raft_stats_schema, &stats);
+}
+
+/* A follower that stops must not let another one rely on its log. */
 void
 takeover_on_call(struct takeover *t, struct ipc *link, const struct imsg *m)
 {
-	struct takeover_exchange	 x = { &t->state.vote };
+	struct takeover_vote		 vote = own_vote(t);
+	struct takeover_exchange	 x = { &vote };
+	const struct method		*what;
 	struct msg_call			 head;
 	const uint8_t			*body;
 	size_t				 len;
+	int				 id = -1;
 
 	if (call_read(m, &head, &body, &len) == -1)
 		return;
-	/* With this error, an agent repeats its call at another server. */
-	if (t->state.vote.id == NULL || !asks_for_vote(&head, body, len))
-		call_error(link, m->id, ERR_NO_LEADER);
-	else
+	if ((what = method_find(str_or(head.method, ""))) != NULL &&
+	    !t->state.stopping)
+		id = (int)what->id;
+	if (id == METHOD_status_disco_server && vote.id != NULL &&
+	    asks_for_vote(body, len))
 		call_answer_schema(link, m->id, &takeover_exchange_schema, &x);
+	else if (id == METHOD_status_raft_stats && t->voter != NULL)
+		answer_stats(t, link, m->id);
+	else if (id == METHOD_status_ping && t->voter != NULL)
+		call_answer(link, m->id, NULL, 0);
+	else
+		/* With this error, an agent repeats its call elsewhere. */
+		call_error(link, m->id, ERR_NO_LEADER);
 	schema_clear(&msg_call_schema, &head);
 }

@@ -1,14 +1,18 @@
 /*
- * catalogd's part of the takeover from Consul's servers.  It publishes this
- * standby's vote, asks discod for the steps that common/takeover/decide.h
- * chooses, and reports what the standby waits for.
+ * catalogd's part of the takeover from Consul's servers.  It runs the follower,
+ * publishes this standby's vote, and asks discod for the steps that
+ * common/takeover/decide.h chooses.
  */
 #ifndef CATALOGD_TAKEOVER_H
 #define CATALOGD_TAKEOVER_H
 
 #include "catalogd/context.h"
 
-struct takeover *takeover_new(struct catalogd *);
+/*
+ * On a follower, this opens the copy of Consul's log, or makes it from the
+ * origin.  Returns NULL with a message in err.
+ */
+struct takeover *takeover_new(struct catalogd *, char *err, size_t errlen);
 /* NULL is allowed in all of these, and then they do nothing. */
 void takeover_free(struct takeover *);
 void takeover_on_member(struct takeover *, const struct member *);
@@ -16,6 +20,8 @@ void takeover_on_member(struct takeover *, const struct member *);
 void takeover_on_vote(struct takeover *, const struct imsg *);
 /* Sets the polled conditions. */
 void takeover_report(const struct takeover *);
+/* Returns NULL unless this server is a follower. */
+struct voter *takeover_voter(const struct takeover *);
 
 /* Responds to a call from the network. */
 void takeover_on_call(struct takeover *, struct ipc *, const struct imsg *);

@@ -230,6 +230,8 @@ send_setup(struct kid *k)
 	if (k->proc == PROC_CATALOGD || k->proc == PROC_GOSSIPD)
 		m.restore = p->cfg.restore;
 	m.restore_found = p->cfg.restore_found;
+	if (k->proc == PROC_CATALOGD && p->copies_consul)
+		m.consul_dir = p->cfg.data_dir;
 	if (p->as_root) {
 		m.user = (char *)(uintptr_t)dirs_user(p, k->proc);
 		if (k->proc != PROC_EXECD)

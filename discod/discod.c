@@ -179,6 +179,7 @@ log_start(struct parent *p)
 	log_info(LOG_STARTING DISCO_VERSION " starting: node %s (%s), "
 	    "datacenter %s, %s", p->cfg.agent.node_name, p->cfg.agent.node_id,
 	    p->cfg.agent.datacenter,
+	    p->follower ? "server (follows Consul's leader)" :
 	    p->standby ? "standby (runs as a client until it can join a "
 	    "cluster of disco servers)" : p->cfg.agent.server ? "server" :
 	    "client");

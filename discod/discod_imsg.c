@@ -332,6 +332,13 @@ on_message(struct kid *k, const struct imsg *m)
 	case IMSG_TAKEOVER:
 		takeover_step(p, m);
 		break;
+	case IMSG_CONSUL_SEEN:
+		if (!takeover_consul_seen(p) && p->phase == SUITE_STARTING) {
+			log_errorx("this datacenter has a Consul server, and a "
+			    "server without a data directory cannot join it");
+			suite_stop(p, 1);
+		}
+		break;
 	case IMSG_MONITOR:
 		monitor_set(p, m->body[0]);
 		break;

@@ -20,9 +20,8 @@ remove_file(const struct parent *p, const char *name)
 	free(path);
 }
 
-/* Returns true if this node created keys that no cluster uses yet. */
-static bool
-has_new_keys(const struct parent *p)
+bool
+founding_has_new_keys(const struct parent *p)
 {
 	char	*path;
 	bool	 found;
@@ -58,7 +57,7 @@ founding_configure(struct parent *p)
 		}
 		return;
 	}
-	p->cfg.gossip.new_keys = has_new_keys(p);
+	p->cfg.gossip.new_keys = founding_has_new_keys(p);
 	if (!a->bootstrap && !p->cfg.gossip.new_keys)
 		return;
 	a->bootstrap = false;
@@ -115,7 +114,8 @@ founding_abort(struct parent *p)
 	size_t	 i;
 
 	/* A secondary keeps its keys, because its ticket is used up. */
-	if (!has_new_keys(p) || standby_has_log(p) || is_secondary(p))
+	if (!founding_has_new_keys(p) || standby_has_log(p) ||
+	    is_secondary(p))
 		return;
 	for (i = 0; i < NELEM(names); i++)
 		remove_file(p, names[i]);

@@ -26,4 +26,7 @@ void founding_commit(struct parent *);
 /* Removes new keys for which no cluster was created.  Call it before exiting. */
 void founding_abort(struct parent *);
 
+/* Returns true if this node created keys that no cluster uses yet. */
+bool founding_has_new_keys(const struct parent *);
+
 #endif

@@ -102,11 +102,18 @@ suite_kid_gone(struct parent *p)
 		ev_stop(p->ev);
 }
 
+static void
+stop_kids(struct parent *p)
+{
+	for (size_t i = 0; i < p->nkids; i++)
+		ipc_send(p->kids[i].ipc, IMSG_STOP, 0, NULL, 0, -1);
+	ev_timer_set(p->timer, STOP_MS);
+	suite_kid_gone(p);
+}
+
 void
 suite_stop(struct parent *p, int status)
 {
-	size_t	i;
-
 	if (p->phase == SUITE_STOPPING)
 		return;
 	log_info(LOG_STOPPING);
@@ -114,10 +121,8 @@ suite_stop(struct parent *p, int status)
 	p->exit_status = status;
 	if (!p->restart)
 		notify(p->notify_path, "STOPPING=1");
-	for (i = 0; i < p->nkids; i++)
-		ipc_send(p->kids[i].ipc, IMSG_STOP, 0, NULL, 0, -1);
-	ev_timer_set(p->timer, STOP_MS);
-	suite_kid_gone(p);
+	ev_timer_stop(p->timer);
+	takeover_stop(p, stop_kids);
 }
 
 /* ---- leave ---- */
@@ -142,7 +147,7 @@ drain(struct parent *p)
 	uint64_t	ms = (uint64_t)(p->cfg.leave_drain_ns / NS_PER_MS);
 
 	p->phase = SUITE_DRAINING;
-	if (!p->cfg.agent.server || ms == 0) {
+	if ((!p->cfg.agent.server && !p->follower) || ms == 0) {
 		leave_done(p);
 		return;
 	}

@@ -107,13 +107,14 @@ share(int fd)
 
 /*
  * A standby has the ports of a server from the start, so that nobody else takes
- * them, and refuses connections until it is one.  Standbys that take over from
- * Consul exchange their votes on the RPC port.
+ * them, and refuses connections until it is one.  A follower uses them all, and
+ * the other standbys of a takeover exchange their votes on the RPC port.
  */
 static bool
 is_waiting(const struct parent *p, enum socket_kind kind)
 {
-	return p->standby && (kind == SOCK_WAN_TCP || kind == SOCK_WAN_UDP ||
+	return p->standby && !p->follower &&
+	    (kind == SOCK_WAN_TCP || kind == SOCK_WAN_UDP ||
 	    (kind == SOCK_RPC_TCP && p->ballot == NULL));
 }
 

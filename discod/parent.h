@@ -168,10 +168,13 @@ struct parent {
 
 	/* standby.c */
 	bool			 standby;	/* runs as a client for now */
+	bool			 follower;	/* and votes in Consul's Raft */
 	bool			 was_standby;	/* since this process began */
 
 	/* takeover.c */
 	struct ballot		*ballot;	/* NULL without a takeover */
+	bool			 copies_consul;	/* catalogd reads Consul's log */
+	bool			 consul_seen;	/* by a server without a log */
 
 	/* renew.c */
 	pid_t			 renewing;	/* the worker process, or 0 */

@@ -47,6 +47,7 @@ standby_configure(struct parent *p)
 	}
 	a->standby = p->standby;
 	a->takeover = p->ballot != NULL;
+	a->follower = p->follower;
 	a->server = a->server && !p->standby;
 }
 
@@ -59,19 +60,29 @@ standby_init(struct parent *p)
 	standby_configure(p);
 }
 
+static void
+change_role(struct parent *p, bool server)
+{
+	p->standby = p->follower = !server;
+	p->cfg.agent.server = true;
+	standby_configure(p);
+	for (size_t i = 0; i < NELEM(changing); i++)
+		kid_renew(p, changing[i]);
+	kids_send_conf(p);
+}
+
 void
 standby_promote(struct parent *p, const char *why)
 {
-	size_t	i;
-
 	if (!p->standby || p->phase != SUITE_RUNNING ||
 	    listen_as_server(p) == -1)
 		return;
 	log_info("standby: %s; this node is now a server", why);
-	p->standby = false;
-	p->cfg.agent.standby = false;
-	p->cfg.agent.server = true;
-	for (i = 0; i < NELEM(changing); i++)
-		kid_renew(p, changing[i]);
-	kids_send_conf(p);
+	change_role(p, true);
+}
+
+void
+standby_demote(struct parent *p)
+{
+	change_role(p, false);
 }

@@ -23,4 +23,7 @@ bool standby_has_log(const struct parent *);
  */
 void standby_promote(struct parent *, const char *why);
 
+/* Turns a running server without a log into a follower, in the same way. */
+void standby_demote(struct parent *);
+
 #endif

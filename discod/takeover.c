@@ -1,5 +1,5 @@
 /*
- * The vote of a server that has replaced a Consul server.  See takeover.h.
+ * The vote of a server that follows or has replaced Consul.  See takeover.h.
  *
  * All changes of the vote pass through this process, one at a time.  So a
  * standby cannot both delegate its vote and found the cluster, even if catalogd
@@ -22,6 +22,7 @@
 #include "common/takeover/decide.h"
 #include "common/takeover/fence.h"
 #include "discod/config/config_int.h"
+#include "discod/founding.h"
 #include "discod/programs.h"
 #include "discod/provision/consul_summary.h"
 #include "discod/standby.h"
@@ -30,6 +31,7 @@
 
 #define FENCE_MODE	0644
 #define WRITER_BYTES	65536
+#define STOP_MS		(TAKEOVER_RELEASE_MS + 2000)
 
 struct ballot {
 	struct takeover_state	 state;	/* the state with the vote on disk */
@@ -38,9 +40,34 @@ struct ballot {
 	struct writer		*writer;	/* NULL until it is needed */
 	char			*fence;		/* the path of the fence */
 	int			 consul_lock;	/* locks Consul's log, or -1 */
+	void			 (*stop)(struct parent *); /* NULL unless due */
+	struct ev_timer		*stop_timer;
 };
 
+static void
+ballot_new(struct parent *p)
+{
+	p->ballot = xcalloc(1, sizeof(*p->ballot));
+	p->ballot->consul_lock = -1;
+	p->ballot->fence = fence_path(p->cfg.data_dir);
+	p->ballot->state.accept_loss = v_bool(p->cfg.values,
+	    KEY_ACCEPT_FEATURE_LOSS);
+	str_set(&p->ballot->state.vote.id, p->cfg.agent.node_id);
+}
+
 /* ---- at startup ---- */
+
+static bool
+has_copy(const struct parent *p)
+{
+	char	*path;
+	bool	 found;
+
+	xasprintf(&path, "%s/" FOLLOWER_PATH "/meta", p->cfg.data_dir);
+	found = access(path, F_OK) == 0;
+	free(path);
+	return found;
+}
 
 /* The ports in use would not stop a Consul server in another container. */
 static int
@@ -93,8 +120,8 @@ check_features(struct parent *p, const struct consul_summary *s)
 	for (size_t i = 0; i < s->features.n; i++)
 		wb_printf(&w, " %s", s->features.item[i]);
 	list = wb_detach_str(&w);
-	if (!v_bool(p->cfg.values, KEY_ACCEPT_FEATURE_LOSS) &&
-	    !p->ballot->state.vote.fenced &&
+	if (!p->ballot->state.accept_loss && !p->ballot->state.vote.fenced &&
+	    !has_copy(p) &&
 	    !tail_votes_alone(&s->tail, p->cfg.agent.node_id))
 		start_fail(p, "data_dir: the Consul data in %s uses features "
 		    "that disco lacks.%s Put Consul back and stop using them, "
@@ -113,19 +140,19 @@ read_consul_log(struct parent *p)
 {
 	struct provision	 pv = programs_provision(p);
 	struct ballot		*b = p->ballot;
+	struct takeover_vote	*vote = &b->state.vote;
 	struct consul_summary	 s;
 	bool			 votes;
 
 	b->consul_lock = lock_consul_log(p);
 	consul_summarize(&pv, &s);
-	if (!str_empty(s.error))
+	if (!str_empty(s.error) && !vote->follower)
 		start_fail(p, "data_dir: %s: %s", p->cfg.data_dir, s.error);
-	votes = b->state.vote.fenced || !needs_no_vote(&p->cfg.agent, &s);
-	if (votes) {
+	votes = vote->follower || vote->fenced ||
+	    !needs_no_vote(&p->cfg.agent, &s);
+	if (votes && !vote->follower)
 		check_features(p, &s);
-		schema_copy(&consul_tail_schema, &b->state.vote.tail, &s.tail);
-		str_set(&b->state.token, s.token);
-	}
+	schema_copy(&consul_tail_schema, &vote->tail, &s.tail);
 	schema_clear(&consul_summary_schema, &s);
 	return votes;
 }
@@ -141,7 +168,7 @@ renew_fence(struct parent *p, bool spent)
 	if (b->state.vote.spent || !spent)
 		rc = file_sync_dir_of(b->fence);
 	else {
-		b->state.vote.spent = true;
+		b->state.vote.fenced = b->state.vote.spent = true;
 		text = fence_text(&b->state.vote);
 		rc = file_write_atomic(b->fence, text, strlen(text), FENCE_MODE);
 		free(text);
@@ -149,6 +176,27 @@ renew_fence(struct parent *p, bool spent)
 	if (rc == -1)
 		start_fail(p, "data_dir: cannot write %s: %s", b->fence,
 		    strerror(errno));
+}
+
+/* Without its copy, a follower has forgotten what it has promised. */
+static void
+check_copy(struct parent *p)
+{
+	if (p->ballot->state.vote.follower && !has_copy(p))
+		start_fail(p, "data_dir: %s/" FOLLOWER_PATH " is missing, but "
+		    "this server has voted in Consul's Raft with it; empty the "
+		    "data directory, so that this host joins as a new server",
+		    p->cfg.data_dir);
+}
+
+/* Returns true if this server has a vote, or may still get one. */
+static bool
+find_vote(struct parent *p)
+{
+	if (p->cfg.restore_found)
+		return read_consul_log(p);
+	return p->ballot->state.vote.follower ||
+	    (has_copy(p) && !p->ballot->state.vote.fenced);
 }
 
 void
@@ -161,24 +209,27 @@ takeover_init(struct parent *p)
 
 	if (!cfg->agent.server || cfg->data_dir == NULL)
 		return;
-	p->ballot = xcalloc(1, sizeof(*p->ballot));
-	p->ballot->consul_lock = -1;
-	p->ballot->fence = fence_path(cfg->data_dir);
+	ballot_new(p);
 	vote = &p->ballot->state.vote;
-	str_set(&vote->id, cfg->agent.node_id);
 	if (fence_read(p->ballot->fence, vote, err, sizeof(err)) == -1)
 		start_fail(p, "data_dir: cannot read %s, which has this "
 		    "server's vote in the takeover from Consul: %s",
 		    p->ballot->fence, err);
-	has_state = standby_has_log(p) ||
-	    (cfg->restore != NULL && !cfg->restore_found);
-	if (vote->fenced)
-		renew_fence(p, !cfg->restore_found);
-	if (!vote->spent && (!cfg->restore_found || !read_consul_log(p))) {
+	has_state = standby_has_log(p) || (!cfg->restore_found &&
+	    (cfg->restore != NULL || founding_has_new_keys(p)));
+	if (!has_state)
+		check_copy(p);
+	if (vote->fenced || vote->follower)
+		renew_fence(p, has_state ||
+		    (!cfg->restore_found && !vote->follower));
+	if (!vote->spent && (has_state || !find_vote(p))) {
 		takeover_clear(p);
 		return;
 	}
 	if (!has_state) {
+		p->follower = !vote->spent && (vote->follower || !vote->fenced);
+		p->copies_consul = p->follower && !vote->follower &&
+		    cfg->restore_found;
 		str_set(&cfg->restore, NULL);
 		cfg->restore_found = false;
 		p->standby = p->was_standby = true;
@@ -193,7 +244,9 @@ takeover_clear(struct parent *p)
 
 	if (b == NULL)
 		return;
+	b->stop = NULL;
 	writer_free(b->writer);
+	ev_timer_free(b->stop_timer);
 	if (b->consul_lock != -1)
 		close(b->consul_lock);
 	schema_clear(&takeover_state_schema, &b->state);
@@ -227,15 +280,19 @@ on_stored(void *arg, int error)
 		schema_clear(&takeover_vote_schema, &b->next);
 		return;
 	}
-	if (!vote->fenced)
-		log_info("standby: created %s; Consul can no longer start on "
-		    "this data directory", b->fence);
+	if (!b->next.fenced)
+		log_info("follower: created %s, which keeps Consul from "
+		    "starting here until a clean stop removes it", b->fence);
+	else if (!vote->fenced)
+		log_info("standby: recorded the takeover in %s; Consul can no "
+		    "longer start on this data directory", b->fence);
 	else if (!b->next.spent)
 		log_info("standby: gave this server's vote to %s, which has "
 		    "the newest log", b->next.successor);
 	schema_clear(&takeover_vote_schema, vote);
 	*vote = b->next;
 	memset(&b->next, 0, sizeof(b->next));
+	p->copies_consul = false;
 	if (vote->spent)
 		standby_promote(p, "a disco server is the leader");
 	else
@@ -243,27 +300,64 @@ on_stored(void *arg, int error)
 }
 
 static void
-store_vote(struct parent *p, const char *successor, bool spent)
+change_fence(struct parent *p, const char *text, writer_done_fn *done)
 {
 	struct ballot		*b = p->ballot;
 	struct writer_file	 file = {
-		.op = WRITER_REPLACE, .path = b->fence, .mode = FENCE_MODE
+		.op = text != NULL ? WRITER_REPLACE : WRITER_REMOVE,
+		.path = b->fence, .mode = FENCE_MODE, .data = text,
+		.len = text != NULL ? strlen(text) : 0
 	};
-	char			*text;
 	int			 error;
 
-	schema_copy(&takeover_vote_schema, &b->next, &b->state.vote);
-	b->next.fenced = true;
-	b->next.spent = spent;
-	str_set(&b->next.successor, successor);
-	file.data = text = fence_text(&b->next);
-	file.len = strlen(text);
 	if (b->writer == NULL)
 		b->writer = writer_new(p->ev, WRITER_BYTES);
 	b->writing = true;
-	if ((error = writer_change(b->writer, &file, on_stored, p)) != 0)
-		on_stored(p, error);
+	if ((error = writer_change(b->writer, &file, done, p)) != 0)
+		done(p, error);
+}
+
+static void
+store_vote(struct parent *p, enum takeover_action step, const char *successor)
+{
+	struct ballot	*b = p->ballot;
+	char		*text;
+
+	schema_copy(&takeover_vote_schema, &b->next, &b->state.vote);
+	b->next.follower = p->follower;
+	b->next.fenced = step != TAKEOVER_FOLLOW;
+	b->next.spent = step == TAKEOVER_JOIN;
+	str_set(&b->next.successor, successor);
+	text = fence_text(&b->next);
+	change_fence(p, text, on_stored);
 	free(text);
+}
+
+/* Turns a server without a log into a follower, once the agent is up. */
+static void
+begin_following(struct parent *p)
+{
+	if (!p->consul_seen || p->ballot != NULL || p->phase != SUITE_RUNNING ||
+	    standby_has_log(p))
+		return;
+	log_info("follower: this datacenter has a Consul server; joining its "
+	    "Raft instead of creating a cluster");
+	ballot_new(p);
+	standby_demote(p);
+}
+
+bool
+takeover_consul_seen(struct parent *p)
+{
+	if (p->cfg.data_dir == NULL || p->cfg.agent.dev)
+		return false;
+	if (p->ballot != NULL || p->was_standby || p->cfg.restore != NULL ||
+	    standby_has_log(p))
+		return true;
+	p->consul_seen = p->was_standby = true;
+	standby_configure(p);
+	begin_following(p);
+	return true;
 }
 
 void
@@ -271,14 +365,16 @@ takeover_catalogd_ready(struct parent *p)
 {
 	struct ballot	*b = p->ballot;
 
-	if (b == NULL || p->phase != SUITE_RUNNING)
+	if (b == NULL || p->phase != SUITE_RUNNING) {
+		begin_following(p);
 		return;
+	}
 	publish_vote(p);
 	/* The founder must never import Consul's log a second time. */
 	if (!p->standby && !b->state.vote.spent && !b->writing &&
 	    standby_has_log(p)) {
 		str_set(&p->cfg.restore, NULL);
-		store_vote(p, NULL, true);
+		store_vote(p, TAKEOVER_JOIN, NULL);
 	}
 }
 
@@ -289,7 +385,9 @@ found_cluster(struct parent *p)
 
 	/* The founder must vote, so a read replica votes until it restarts. */
 	p->cfg.agent.read_replica = false;
-	str_set(&p->cfg.restore, p->cfg.data_dir);
+	free(p->cfg.restore);
+	xasprintf(&p->cfg.restore, "%s%s", p->cfg.data_dir,
+	    p->follower ? "/" FOLLOWER_PATH : "");
 	standby_promote(p, "taking over with Consul's log");
 	if (p->standby) {
 		p->cfg.agent.read_replica = replica;
@@ -297,27 +395,84 @@ found_cluster(struct parent *p)
 	}
 }
 
+/* ---- a clean stop ---- */
+
+static void
+end_stop(void *arg)
+{
+	struct parent	*p = arg;
+	void		 (*stop)(struct parent *) = p->ballot->stop;
+
+	p->ballot->stop = NULL;
+	if (stop != NULL)
+		stop(p);
+}
+
+static void
+on_released(void *arg, int error)
+{
+	struct parent	*p = arg;
+
+	if (error != 0)
+		log_errorx("follower: cannot remove %s: %s", p->ballot->fence,
+		    writer_strerror(error));
+	else
+		log_info("follower: removed %s; Consul can start on this data "
+		    "directory again", p->ballot->fence);
+	end_stop(p);
+}
+
+void
+takeover_stop(struct parent *p, void (*stop)(struct parent *))
+{
+	struct ballot		*b = p->ballot;
+	const struct kid	*k = &p->kids[PROC_CATALOGD];
+
+	if (b == NULL || !p->follower || !b->state.vote.follower ||
+	    b->state.vote.fenced || b->writing || k->state != KID_RUNNING) {
+		stop(p);
+		return;
+	}
+	b->stop = stop;
+	b->stop_timer = ev_timer_new(p->ev, end_stop, p);
+	ev_timer_set(b->stop_timer, STOP_MS);
+	b->state.stopping = true;
+	ipc_send_schema(k->ipc, IMSG_VOTE, 0, &takeover_state_schema, &b->state);
+}
+
+/* ---- catalogd's requests ---- */
+
+static void
+take_step(struct parent *p, enum takeover_action step, const char *successor)
+{
+	const struct takeover_vote	*vote = &p->ballot->state.vote;
+	bool				 held = vote->fenced && !vote->spent &&
+					    str_empty(vote->successor);
+
+	if ((step == TAKEOVER_FOLLOW || step == TAKEOVER_FENCE) && !vote->fenced)
+		store_vote(p, step, NULL);
+	else if (step == TAKEOVER_DELEGATE && held && uuid_valid(successor))
+		store_vote(p, step, successor);
+	else if (step == TAKEOVER_FOUND && held)
+		found_cluster(p);
+	else if (step == TAKEOVER_JOIN)
+		store_vote(p, step, vote->successor);
+}
+
 void
 takeover_step(struct parent *p, const struct imsg *m)
 {
-	const struct takeover_vote	*vote;
-	char				*successor;
-	bool				 held;
+	enum takeover_action	 step = (enum takeover_action)m->body[0];
+	char			*successor;
 
-	if (p->ballot == NULL || p->ballot->writing || !p->standby ||
-	    p->phase != SUITE_RUNNING)
+	if (p->ballot == NULL || p->ballot->writing || !p->standby)
 		return;
-	vote = &p->ballot->state.vote;
-	held = vote->fenced && !vote->spent && str_empty(vote->successor);
 	successor = xmemdup_str(m->body + 1, m->len - 1);
-	if (m->body[0] == TAKEOVER_FENCE && !vote->fenced)
-		store_vote(p, NULL, false);
-	else if (m->body[0] == TAKEOVER_DELEGATE && held &&
-	    uuid_valid(successor))
-		store_vote(p, successor, false);
-	else if (m->body[0] == TAKEOVER_FOUND && held)
-		found_cluster(p);
-	else if (m->body[0] == TAKEOVER_JOIN)
-		store_vote(p, vote->successor, true);
+	if (p->phase == SUITE_RUNNING)
+		take_step(p, step, successor);
+	else if (p->ballot->stop != NULL && step == TAKEOVER_RELEASE)
+		change_fence(p, NULL, on_released);
+	else if (step == TAKEOVER_WAIT)
+		end_stop(p);
 	free(successor);
 }

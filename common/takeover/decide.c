@@ -7,8 +7,8 @@
  *	the fenced ones			then it delegates to the newest log
  *	those that it holds itself	then it founds the cluster
  *
- * Only the last step has to be right.  The others keep a standby from giving up
- * the simple undo, or its vote, without need.
+ * Only the last step has to be right.  The others, and the conditions in
+ * may_fence(), keep a standby from giving up the simple undo without need.
  */
 #include <string.h>
 #include <strings.h>
@@ -106,103 +106,73 @@ collect_held(struct votes *held, const struct votes *fenced)
 			held->item[held->n++] = fenced->item[i];
 }
 
-/* ---- whether Consul can still commit ---- */
-
-static const struct takeover_peer *
-find_consul(const struct view *v, const char *address)
-{
-	for (size_t i = 0; i < v->n; i++)
-		if (v->peers[i].kind == TAKEOVER_CONSUL &&
-		    same_text(v->peers[i].address, address))
-			return &v->peers[i];
-	return NULL;
-}
-
-static bool
-same_servers(const struct consul_tail *a, const struct consul_tail *b)
-{
-	const struct raft_server	*x, *y;
-
-	for (size_t i = 0; i < a->servers.n; i++) {
-		x = &a->servers.item[i];
-		if ((y = tail_find(b, x->id)) == NULL || y->voter != x->voter)
-			return false;
-	}
-	return a->servers.n == b->servers.n;
-}
-
-/* Returns true if the tail is in the log's last term and configuration. */
-static bool
-is_current(const struct consul_tail *tail, const struct consul_tail *log)
-{
-	return tail->term == log->term && tail->index >= log->conf_index;
-}
-
-/*
- * Returns true if a remaining server is bound by the configuration of the log,
- * and otherwise sets why.  It may still name another server as its leader,
- * because that one is a standby or must pass this test too.
- */
-static bool
-is_bound(const struct takeover_peer *p, const struct consul_tail *log,
-    enum takeover_wait *why)
-{
-	/* A log that is current and not longer is a prefix of this one. */
-	bool	longer = p != NULL && p->tail.index > log->index;
-
-	if (p == NULL)
-		*why = WAIT_HALF_SILENT;
-	else if (!p->examined)
-		*why = WAIT_RESPONSES;
-	else if (!str_empty(p->leader) && !tail_has_address(log, p->leader))
-		*why = WAIT_HALF_LEADER;
-	else if (longer && p->tail.servers.n == 0)
-		*why = WAIT_HALF_UNKNOWN;
-	else if (!is_current(&p->tail, log) ||
-	    (longer && !same_servers(log, &p->tail)))
-		*why = WAIT_HALF_DIFFERS;
-	else
-		return true;
-	return false;
-}
-
 /*
  * Returns true if the newest log of these standbys has every entry that Consul
- * has committed, or can commit without them.  Otherwise it records why not.
+ * has committed, or can commit without them.  An empty log has no vote.
  */
 static bool
-suffices(const struct votes *set, const struct view *v,
-    struct takeover_decision *d)
+suffices(const struct votes *set, struct takeover_decision *d)
 {
 	const struct consul_tail	*log = &newest_of(set)->tail;
 	const struct raft_server	*s;
-	bool				 current = false;
 
 	d->voters = tail_count_voters(log);
 	d->votes = 0;
 	for (size_t i = 0; i < set->n; i++) {
-		if ((s = tail_find(log, set->item[i]->id)) == NULL || !s->voter)
-			continue;
-		d->votes++;
-		current |= is_current(&set->item[i]->tail, log);
+		s = tail_find(log, set->item[i]->id);
+		d->votes += s != NULL && s->voter && set->item[i]->tail.index > 0;
 	}
-	d->wait = WAIT_VOTES;
-	/*
-	 * With half, the configuration must be committed, so one of these
-	 * voters must have it too.  Otherwise a server that it removes can
-	 * still be elected.
-	 */
-	if (!current || 2 * d->votes != d->voters)
-		return 2 * d->votes > d->voters;
-	d->examine = true;
-	for (size_t i = 0; i < log->servers.n; i++) {
-		s = &log->servers.item[i];
-		if (find_vote(set, s->id) == NULL &&
-		    !is_bound(find_consul(v, s->address), log, &d->wait)) {
-			d->subject = s->address;
+	return 2 * d->votes > d->voters;
+}
+
+/* ---- whether Consul has gone ---- */
+
+/* Returns the address of a server in the log that may run Consul, or NULL. */
+static const char *
+find_consul(const struct votes *set, const struct view *v)
+{
+	const struct consul_tail	*log = &newest_of(set)->tail;
+	const struct takeover_peer	*p;
+
+	for (p = v->peers; p < v->peers + v->n; p++)
+		if ((p->kind == TAKEOVER_CONSUL ||
+		    (p->kind == TAKEOVER_SILENT && !p->gone)) &&
+		    tail_at(log, p->address) != NULL)
+			return p->address;
+	return NULL;
+}
+
+/* Returns true if a server of the newest log has begun the takeover. */
+static bool
+has_begun(const struct votes *set)
+{
+	for (size_t i = 0; i < set->n; i++)
+		if (set->item[i]->fenced &&
+		    tail_find(&newest_of(set)->tail, set->item[i]->id) != NULL)
+			return true;
+	return false;
+}
+
+/* One follower's broken link to Consul must not cause the takeover. */
+static bool
+may_fence(const struct votes *all, const struct view *v,
+    struct takeover_decision *d)
+{
+	const struct takeover_peer	*p;
+
+	d->wait = WAIT_CONSUL_REMAINS;
+	if ((d->subject = find_consul(all, v)) != NULL)
+		return false;
+	d->consul_gone = true;
+	d->wait = WAIT_NOT_READY;
+	if (!all->item[0]->ready)
+		return false;
+	for (p = v->peers; p < v->peers + v->n; p++)
+		if (p->kind == TAKEOVER_STANDBY && p->vote.follower &&
+		    !p->vote.spent && !p->vote.ready) {
+			d->subject = p->address;
 			return false;
 		}
-	}
 	return true;
 }
 
@@ -225,10 +195,11 @@ waiting(struct takeover_decision d, enum takeover_wait why, const char *subject)
 }
 
 static struct takeover_decision
-count_votes(const struct takeover_vote *self, const struct view *v)
+count_votes(const struct takeover_vote *self, const struct votes *all,
+    const struct view *v)
 {
-	struct takeover_decision	d = { 0 }, part = { 0 };
-	struct votes			all, fenced, held;
+	struct takeover_decision	d = { 0 };
+	struct votes			fenced, held;
 
 	if (self->spent)
 		return waiting(d, WAIT_SPENT, NULL);
@@ -237,18 +208,19 @@ count_votes(const struct takeover_vote *self, const struct view *v)
 	if (self->fenced) {
 		collect(&fenced, self, v, true);
 		collect_held(&held, &fenced);
-		if (suffices(&held, v, &part))
-			return decided(part, TAKEOVER_FOUND, NULL);
-		if (newest_of(&fenced) != self && suffices(&fenced, v, &part))
-			return decided(part, TAKEOVER_DELEGATE,
+		if (suffices(&held, &d))
+			return decided(d, TAKEOVER_FOUND, NULL);
+		if (newest_of(&fenced) != self && suffices(&fenced, &d))
+			return decided(d, TAKEOVER_DELEGATE,
 			    newest_of(&fenced)->id);
 	}
-	d.examine = part.examine;
-	collect(&all, self, v, false);
-	if (!suffices(&all, v, &d))
-		return d;
-	return self->fenced ? waiting(d, WAIT_CONFIRMATION, NULL) :
-	    decided(d, TAKEOVER_FENCE, NULL);
+	if (!suffices(all, &d))
+		return waiting(d, WAIT_VOTES, NULL);
+	if (self->fenced)
+		return waiting(d, WAIT_CONFIRMATION, NULL);
+	if (has_begun(all) || may_fence(all, v, &d))
+		return decided(d, TAKEOVER_FENCE, NULL);
+	return d;
 }
 
 struct takeover_decision
@@ -256,13 +228,21 @@ takeover_decide(const struct takeover_vote *self,
     const struct takeover_peer *peers, size_t n)
 {
 	const struct view		 v = { peers, n };
-	struct takeover_decision	 d = count_votes(self, &v);
+	struct takeover_decision	 d;
 	const struct takeover_peer	*p;
+	struct votes			 all;
 
+	collect(&all, self, &v, false);
+	d = count_votes(self, &all, &v);
+	/* Even a Consul leader must not strand a standby that has left it. */
+	if (d.action == TAKEOVER_FENCE && has_begun(&all))
+		return d;
 	for (p = peers; p < peers + n; p++)
 		if (p->kind == TAKEOVER_CONSUL &&
-		    same_text(p->leader, p->address))
+		    same_text(p->leader, p->address)) {
+			d.consul_gone = false;
 			return waiting(d, WAIT_CONSUL_LEADS, p->address);
+		}
 	for (p = peers; p < peers + n; p++)
 		if (p->kind == TAKEOVER_UNASKED)
 			return waiting(d, WAIT_RESPONSES, p->address);

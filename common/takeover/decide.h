@@ -25,31 +25,31 @@ struct takeover_peer {
 	enum takeover_kind	 kind;
 	struct takeover_vote	 vote;	/* set if the peer is a standby */
 	char			*leader;	/* set if it is a server */
-	/*
-	 * A Consul server has reported its leader and then this log, both after
-	 * the last change of any vote.  The log has no conf_index, and no
-	 * servers if that request has failed.
-	 */
+	char			*id;	/* from gossip, or NULL */
+	/* It refuses connections, or has been silent for a heartbeat timeout. */
+	bool			 gone;
+	/* The last entry of its log is known. */
 	bool			 examined;
-	struct consul_tail	 tail;
+	uint64_t		 term, index;
 };
 
 enum takeover_action {
 	TAKEOVER_WAIT,
-	TAKEOVER_FENCE,		/* Keep Consul from starting on this log. */
+	TAKEOVER_FENCE,		/* Make this log final. */
 	TAKEOVER_DELEGATE,	/* Give the vote to the subject. */
 	TAKEOVER_FOUND,		/* Import this log, and lead. */
-	TAKEOVER_JOIN		/* Join the disco server at the subject. */
+	TAKEOVER_JOIN,		/* Join the disco server at the subject. */
+	/* These two are no results of the decision. */
+	TAKEOVER_FOLLOW,	/* Keep Consul from starting on its old log. */
+	TAKEOVER_RELEASE	/* Allow that again. */
 };
 
 enum takeover_wait {
 	WAIT_RESPONSES,		/* A first response is outstanding. */
 	WAIT_CONSUL_LEADS,	/* The subject is Consul's leader. */
 	WAIT_VOTES,		/* The standbys have too few votes. */
-	WAIT_HALF_SILENT,	/* They have half, but the subject is silent, */
-	WAIT_HALF_LEADER,	/* or it knows a leader, */
-	WAIT_HALF_DIFFERS,	/* or its log has another term or servers, */
-	WAIT_HALF_UNKNOWN,	/* or it does not report its servers. */
+	WAIT_CONSUL_REMAINS,	/* The subject may still run Consul. */
+	WAIT_NOT_READY,		/* The subject, or else this one, is not ready. */
 	WAIT_CONFIRMATION,	/* Other standbys must fence or delegate. */
 	WAIT_SUCCESSOR,		/* The subject has this standby's vote. */
 	WAIT_SPENT		/* This standby can only join. */
@@ -62,7 +62,8 @@ struct takeover_decision {
 	const char		*subject;	/* An address or a node ID. */
 	/* Consul has `voters` voters, and the standbys hold `votes` of them. */
 	size_t			 votes, voters;
-	bool			 examine;	/* Fetch Consul's logs. */
+	/* They are a majority, and this standby finds no Consul server. */
+	bool			 consul_gone;
 };
 
 /* n must not exceed TAKEOVER_PEERS_MAX. */

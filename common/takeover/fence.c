@@ -12,10 +12,16 @@
 
 #define FENCE_MAX	4096
 
+/*
+ * Version 0.7 rejects the fields of a follower, and so cannot vote with Consul's
+ * outdated log.
+ */
 #define FENCE(F, T)							\
 	F(T, STR, , note, "Note", 0, NULL)				\
 	F(T, STR, , successor, "Successor", 0, NULL)			\
-	F(T, BOOL, , spent, "Spent", 0, NULL)
+	F(T, BOOL, , spent, "Spent", 0, NULL)				\
+	F(T, BOOL, , following, "Following", S_OMIT, NULL)		\
+	F(T, BOOL, , retired, "Retired", S_OMIT, NULL)
 SCHEMA_DECLARE(fence, FENCE)
 SCHEMA_DEFINE(fence, FENCE)
 
@@ -31,11 +37,19 @@ fence_path(const char *data_dir)
 char *
 fence_text(const struct takeover_vote *vote)
 {
-	char		 note[] = "disco has taken over from Consul, and this "
+	char		 taken[] = "disco has taken over from Consul, and this "
 			    "file keeps Consul from starting on its outdated "
 			    "log. Do not remove it, or writes can be lost. To "
 			    "return to Consul, follow the migration guide.";
-	struct fence	 f = { note, vote->successor, vote->spent };
+	char		 follows[] = "disco votes in Consul's place, and this "
+			    "file keeps Consul from starting on its outdated "
+			    "log. Do not remove it, or writes can be lost. To "
+			    "put Consul back, start disco and stop it cleanly.";
+	bool		 following = vote->follower && !vote->spent;
+	struct fence	 f = {
+		following && !vote->fenced ? follows : taken, vote->successor,
+		vote->spent, following, following && vote->fenced
+	};
 	struct jw	*jw = jw_new(true);
 	size_t		 len;
 	char		*text;
@@ -69,7 +83,8 @@ fence_read(const char *path, struct takeover_vote *vote, char *err,
 		json_free(tree);
 	}
 	if (rc == 0) {
-		vote->fenced = true;
+		vote->follower = f.following;
+		vote->fenced = !f.following || f.retired;
 		str_set(&vote->successor, f.successor);
 		vote->spent = f.spent;
 		schema_clear(&fence_schema, &f);

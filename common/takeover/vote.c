@@ -24,14 +24,14 @@ tail_find(const struct consul_tail *t, const char *id)
 	return NULL;
 }
 
-bool
-tail_has_address(const struct consul_tail *t, const char *address)
+const struct raft_server *
+tail_at(const struct consul_tail *t, const char *address)
 {
 	for (size_t i = 0; i < t->servers.n; i++)
 		if (strcmp(str_or(t->servers.item[i].address, ""),
 		    address) == 0)
-			return true;
-	return false;
+			return &t->servers.item[i];
+	return NULL;
 }
 
 size_t

@@ -220,6 +220,12 @@ err_is_not_executed(const char *error)
 }
 
 bool
+err_is_connection_refused(const char *error)
+{
+	return transport_failed(error, "Connection refused");
+}
+
+bool
 err_is_connection_lost(const char *error)
 {
 	return equals(error, ERR_EOF) ||

@@ -96,7 +96,9 @@ bool err_is_not_executed(const char *);
  * the outcome of a write is unknown.
  */
 bool err_is_connection_lost(const char *);
-/* The same for a connection anywhere on the path of a forwarded call. */
+/* Nothing listens on the port of the next hop. */
+bool err_is_connection_refused(const char *);
+/* Like err_is_connection_lost(), for a connection anywhere on the path. */
 bool err_is_path_lost(const char *);
 /* A server gave up waiting for the call, so its outcome is unknown. */
 bool err_is_timeout(const char *);

@@ -77,6 +77,7 @@ SCHEMA_DEFINE(keyring_responses, KEYRING_RESPONSES)
 SCHEMA_DEFINE(raft_server, RAFT_SERVER)
 SCHEMA_DEFINE(snapshot_request, SNAPSHOT_REQUEST)
 SCHEMA_DEFINE(snapshot_response, SNAPSHOT_RESPONSE)
+SCHEMA_DEFINE(raft_stats, RAFT_STATS)
 SCHEMA_DEFINE(raft_configuration, RAFT_CONFIGURATION)
 
 /* Loops over the fields add to this pointer, so it must not be NULL. */

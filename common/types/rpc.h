@@ -652,6 +652,11 @@ SCHEMA_DECLARE(keyring_responses, KEYRING_RESPONSES)
 	F(T, BOOL, , voter, "Voter", 0, NULL)				\
 	F(T, UINT, , last_index, "LastIndex", S_OPT|S_NOJSON|S_SINCE(15), NULL)
 SCHEMA_DECLARE(raft_server, RAFT_SERVER)
+#define RAFT_STATS(F, T)							\
+	F(T, STR, , last_contact, "LastContact", 0, NULL)		\
+	F(T, UINT, , last_index, "LastIndex", 0, NULL)			\
+	F(T, UINT, , last_term, "LastTerm", 0, NULL)
+SCHEMA_DECLARE(raft_stats, RAFT_STATS)
 #define RAFT_CONFIGURATION(F, T)					\
 	F(T, LIST, raft_server, servers, "Servers", S_EMPTY, NULL)	\
 	F(T, UINT, , index, "Index", 0, NULL)

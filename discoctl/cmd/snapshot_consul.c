@@ -354,25 +354,34 @@ put_in_place(const struct work *w)
 }
 
 static int
-retire_disco(const struct work *w)
+retire_log(const struct work *w, const char *name)
 {
 	char	*log, *kept = NULL;
 	int	 rc;
 
-	if (!w->retire)
-		return 0;
-	xasprintf(&log, "%s/catalog/raft", w->dir);
+	xasprintf(&log, "%s/%s", w->dir, name);
 	if ((rc = keep_old(log, &kept)) == 0 && kept != NULL) {
 		printf("Moved %s to %s.\n", log, kept);
 		if (file_sync_dir_of(kept) == -1)
 			rc = failed(kept);
 	}
-	if (rc == 0 && w->fence != NULL &&
-	    (file_sync_dir_of(w->raft) == -1 || file_remove(w->fence) == -1))
-		rc = failed(w->fence);
 	free(kept);
 	free(log);
 	return rc;
+}
+
+static int
+retire_disco(const struct work *w)
+{
+	if (!w->retire)
+		return 0;
+	if (retire_log(w, "catalog/raft") == -1 ||
+	    retire_log(w, FOLLOWER_PATH) == -1)
+		return -1;
+	if (w->fence != NULL &&
+	    (file_sync_dir_of(w->raft) == -1 || file_remove(w->fence) == -1))
+		return failed(w->fence);
+	return 0;
 }
 
 int

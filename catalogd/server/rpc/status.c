@@ -19,13 +19,6 @@
 /* Serf's limit for name and payload of an event, which gossipd checks, too. */
 #define EVENT_MAX 512
 
-#define RAFT_STATS(F, T)							\
-	F(T, STR, , last_contact, "LastContact", 0, NULL)		\
-	F(T, UINT, , last_index, "LastIndex", 0, NULL)			\
-	F(T, UINT, , last_term, "LastTerm", 0, NULL)
-SCHEMA_DECLARE(raft_stats, RAFT_STATS)
-SCHEMA_DEFINE(raft_stats, RAFT_STATS)
-
 /* For a struct's char *, where an answer only reads it. */
 static char *
 text(const char *s)

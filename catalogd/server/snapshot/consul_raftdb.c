@@ -18,10 +18,8 @@
 #include "common/codec/msgpack.h"
 #include "common/query/scope.h"
 
-enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
 #define TYPES		128
-#define TEXT_MAX	128	/* the length of a server's ID or address */
 #define IDS_MAX		1024	/* the most server IDs in a summary */
 
 /* Servers that verify their log write this type, with these Extensions. */
@@ -33,6 +31,7 @@ struct replay {
 	uint64_t	 first, last;	/* first is the snapshot's index */
 	struct consul_parts *parts;
 	struct consul_summary *summary;
+	struct wbuf	*records;
 	unsigned	 left_out[TYPES];
 	unsigned	 foreign;	/* entries outside the local scope */
 	char		*err;
@@ -50,88 +49,34 @@ refuse(struct replay *r, const char *fmt, ...)
 	return -1;
 }
 
-static int
-decode(const uint8_t *p, size_t len, struct consul_record *x)
-{
-	const uint8_t	*key;
-	struct rbuf	 r;
-	size_t		 n, keylen;
-
-	memset(x, 0, sizeof(*x));
-	rb_init(&r, p, len);
-	for (n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
-		key = mp_get_raw(&r, &keylen);
-		if (mp_raw_is(key, keylen, "Index"))
-			x->index = mp_get_uint(&r);
-		else if (mp_raw_is(key, keylen, "Term"))
-			x->term = mp_get_uint(&r);
-		else if (mp_raw_is(key, keylen, "Type"))
-			x->type = mp_get_uint(&r);
-		else if (mp_raw_is(key, keylen, "Data"))
-			x->data = mp_get_raw(&r, &x->len);
-		else if (mp_raw_is(key, keylen, "Extensions"))
-			x->ext = mp_get_raw(&r, &x->extlen);
-		else
-			mp_skip(&r);
-	}
-	return rb_ok(&r) ? 0 : -1;
-}
-
 /* ---- memberships ---- */
 
-/* A Suffrage of 0 is a vote. */
-#define CONSUL_PEER(F, T)						\
-	F(T, UINT, , suffrage, "Suffrage", 0, NULL)			\
-	F(T, STR, , id, "ID", 0, NULL)					\
-	F(T, STR, , address, "Address", 0, NULL)
-SCHEMA_DECLARE(consul_peer, CONSUL_PEER)
-SCHEMA_DEFINE(consul_peer, CONSUL_PEER)
-#define CONSUL_PEERS(F, T)						\
-	F(T, LIST, consul_peer, servers, "Servers", 0, NULL)
-SCHEMA_DECLARE(consul_peers, CONSUL_PEERS)
-SCHEMA_DEFINE(consul_peers, CONSUL_PEERS)
-
-bool
-consul_summary_add(struct consul_summary *sum, const char *id,
-    const char *address, bool voter)
+static void
+note_ids(struct consul_summary *sum)
 {
-	struct raft_server	*s;
+	const char	*id;
 
-	if (sum->tail.servers.n == TAKEOVER_SERVERS_MAX)
-		return false;
-	s = VEC_ADD(&sum->tail.servers);
-	s->id = xstrndup(str_or(id, ""), TEXT_MAX);
-	s->address = xstrndup(str_or(address, ""), TEXT_MAX);
-	s->voter = voter;
-	if (sum->ids.n < IDS_MAX && !strs_has(&sum->ids, s->id))
-		strs_add(&sum->ids, s->id);
-	return true;
+	for (size_t i = 0; i < sum->tail.servers.n; i++) {
+		id = sum->tail.servers.item[i].id;
+		if (sum->ids.n < IDS_MAX && !strs_has(&sum->ids, id))
+			strs_add(&sum->ids, id);
+	}
 }
 
 static int
 membership(struct replay *r, const struct consul_record *x)
 {
 	struct consul_tail	*tail = &r->summary->tail;
-	struct consul_peers	 conf;
-	struct consul_peer	*p;
-	struct rbuf		 b;
-	int			 rc = 0;
+	const char		*why;
 
-	rb_init(&b, x->data, x->len);
-	if (schema_decode(&consul_peers_schema, &b, &conf) == -1)
+	consul_servers_clear(&tail->servers);
+	tail->conf_index = x->index;
+	if ((why = consul_servers_decode(x->data, x->len,
+	    &tail->servers)) != NULL)
 		return refuse(r, "log record %llu: %s",
-		    (unsigned long long)x->index, b.err);
-	schema_clear(&consul_tail_schema, tail);
-	*tail = (struct consul_tail){ .term = x->term, .conf_index = x->index };
-	for (size_t i = 0; i < conf.servers.n && rc == 0; i++) {
-		p = &conf.servers.item[i];
-		if (!consul_summary_add(r->summary, p->id, p->address,
-		    p->suffrage == 0))
-			rc = refuse(r, "log record %llu has too many servers",
-			    (unsigned long long)x->index);
-	}
-	schema_clear(&consul_peers_schema, &conf);
-	return rc;
+		    (unsigned long long)x->index, why);
+	note_ids(r->summary);
+	return 0;
 }
 
 /* ---- commands ---- */
@@ -232,28 +177,96 @@ apply_record(const struct consul_record *x, void *arg)
 		    (unsigned long long)x->index - 1);
 	r->last = x->index;
 	r->summary->tail.term = x->term;
-	if (x->type == LOG_MEMBERSHIP)
+	if (r->records != NULL)
+		consul_record_put(r->records, x);
+	if (x->type == CONSUL_CONFIGURATION)
 		return membership(r, x);
-	if (x->type != LOG_COMMAND)
+	if (x->type != CONSUL_COMMAND)
 		return 0;
 	return is_part(x) ? part(r, x) : command(r, x->index, x->data, x->len);
+}
+
+static int
+apply_encoded(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
+{
+	struct consul_record	x;
+	struct rbuf		b;
+
+	rb_init(&b, p, len);
+	consul_record_get(&b, &x);
+	if (!rb_ok(&b) || index == 0 || x.index != index)
+		return refuse(r, "the log record after %llu is damaged",
+		    (unsigned long long)r->last);
+	return apply_record(&x, r);
 }
 
 static int
 on_record(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
     void *arg)
 {
-	struct replay		*r = arg;
-	struct consul_record	 x;
-	struct rbuf		 k;
-	uint64_t		 index;
+	struct rbuf	k;
+	uint64_t	index;
 
 	rb_init(&k, key, keylen);
 	index = rb_u64(&k);
-	if (!rb_done(&k) || decode(value, len, &x) == -1 || x.index != index)
-		return refuse(r, "the log record after %llu is damaged",
-		    (unsigned long long)r->last);
-	return apply_record(&x, r);
+	return apply_encoded(arg, rb_done(&k) ? index : 0, value, len);
+}
+
+/* The term is big-endian in raft.db, and little-endian in wal-meta.db. */
+struct term_reader {
+	bool		little_endian;
+	uint64_t	term;
+};
+
+static int
+on_setting(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
+    void *arg)
+{
+	struct term_reader	*t = arg;
+
+	if (len != sizeof(t->term) || !mp_raw_is(key, keylen, "CurrentTerm"))
+		return 0;
+	for (size_t i = 0; i < len; i++)
+		t->term = t->term << 8 | value[t->little_endian ? len - 1 - i : i];
+	return 0;
+}
+
+static int
+replay_files(struct replay *r, const struct consul_log *log)
+{
+	struct wal_reader	 wal = { log->segment, log->nsegments, r->first,
+				    apply_record, r, r->err, r->errlen };
+	struct term_reader	 t = { .little_endian = log->wal };
+	struct bolt		 b;
+	const char		*why = NULL;
+	int			 rc;
+
+	if ((rc = bolt_open(&b, log->db, log->dblen, &why)) == 0)
+		rc = log->wal ? wal_each(&b, &wal) :
+		    bolt_each(&b, "logs", on_record, r, &why);
+	if (rc == 0)
+		rc = bolt_each(&b, log->wal ? "stable" : "conf", on_setting, &t,
+		    &why);
+	if (rc == 0 && t.term >= LOG_NUMBER_MAX)
+		why = "the current term is invalid";
+	r->summary->current_term = t.term;
+	if (why != NULL)
+		rc = refuse(r, "%s: %s", log->wal ? "raft/wal/wal-meta.db" :
+		    "raft.db", why);
+	return rc;
+}
+
+static int
+replay_entries(struct replay *r, const struct consul_log *log)
+{
+	const struct log_entry	*e;
+	int			 rc = 0;
+
+	for (size_t i = 0; i < log->nentries && rc == 0; i++) {
+		e = &log->entry[i];
+		rc = apply_encoded(r, e->index, e->p, e->len);
+	}
+	return rc;
 }
 
 static void
@@ -276,21 +289,14 @@ consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
     struct consul_summary *summary, char *err, size_t errlen)
 {
 	struct replay	 r = { .store = s, .first = index, .last = index,
-			    .summary = summary, .err = err, .errlen = errlen };
-	struct wal_reader wal = { log->segment, log->nsegments, index,
-			    apply_record, &r, err, errlen };
-	struct bolt	 b;
-	const char	*why = NULL;
+			    .summary = summary, .records = log->records,
+			    .err = err, .errlen = errlen };
 	int		 rc;
 
+	note_ids(summary);
 	r.parts = consul_parts_new(state, statelen);
-	if ((rc = bolt_open(&b, log->db, log->dblen, &why)) == 0)
-		rc = log->wal ? wal_each(&b, &wal) :
-		    bolt_each(&b, "logs", on_record, &r, &why);
+	rc = log->db != NULL ? replay_files(&r, log) : replay_entries(&r, log);
 	consul_parts_free(r.parts);
-	if (why != NULL)
-		(void)snprintf(err, errlen, "%s: %s", log->wal ?
-		    "raft/wal/wal-meta.db" : "raft.db", why);
 	if (rc != 0)
 		return 0;
 	tell_left_out(&r);

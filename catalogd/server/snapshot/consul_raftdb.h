@@ -19,25 +19,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "catalogd/raft/raft_log.h"
 #include "catalogd/server/snapshot/consul_wal.h"
 #include "catalogd/store/store.h"
 #include "common/takeover/vote.h"
 
-/* The files of a log, in memory. */
+/* The files of a log in memory, or else the entries of a follower's copy. */
 struct consul_log {
 	const uint8_t		 *db;	/* raft.db, or wal-meta.db */
 	size_t			  dblen;
 	bool			  wal;
 	const struct wal_segment *segment;
 	size_t			  nsegments;
+	const struct log_entry	 *entry;
+	size_t			  nentries;
+	/* Unless it is NULL, this gets each record that is carried out. */
+	struct wbuf		 *records;
 };
-
-/*
- * Appends a server to the summary's configuration.  Returns false if there are
- * too many.
- */
-bool consul_summary_add(struct consul_summary *, const char *id,
-    const char *address, bool voter);
 
 /*
  * Carries out what is later than the state in the store, which is that of index

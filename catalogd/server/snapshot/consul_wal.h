@@ -21,16 +21,10 @@
 #include <stdint.h>
 
 #include "catalogd/server/snapshot/boltdb.h"
+#include "common/takeover/record.h"
 
 #define WAL_SEGMENTS_MAX	256	/* of 64 MiB each */
 #define WAL_NAME_SIZE		42	/* 20 digits, "-", 16 digits, ".wal" */
-
-/* An entry of Consul's log.  It points into the file. */
-struct consul_record {
-	uint64_t	 index, term, type;
-	const uint8_t	*data, *ext;
-	size_t		 len, extlen;
-};
 
 struct wal_segment {
 	const char	*name;		/* of the file */

@@ -2,7 +2,7 @@
  * See import.h.  The process that reads sends the state, or why there is none,
  * down a pipe:
  *
- *	index u64, a consul_summary, and then the store's records
+ *	index u64, a consul_summary, and then the store's records or an export
  */
 #include "catalogd/server/snapshot/import.h"
 
@@ -19,6 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "catalogd/follower/copy_disk.h"
 #include "catalogd/server/snapshot/import_int.h"
 #include "catalogd/raft/fork_worker.h"
 #include "common/snapshot/archive.h"
@@ -26,9 +27,10 @@
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
 #include "common/takeover/adopt_features.h"
+#include "common/takeover/fence.h"
 
 #define CHUNK		65536
-#define FILES		(2 + 2 * ORIGIN_SNAPSHOTS + WAL_SEGMENTS_MAX)
+#define FILES		(3 + 2 * ORIGIN_SNAPSHOTS + WAL_SEGMENTS_MAX)
 #define HEAD_MAX	(1u << 20)	/* the index and the summary */
 
 struct origin {
@@ -37,7 +39,8 @@ struct origin {
 	struct origin_files	 files;
 	char			 error[1024];
 	struct wbuf		 bytes;		/* as they came */
-	bool			 summary_only;
+	int			 copy_dir;	/* of a follower, or -1 */
+	bool			 summary_only, export;
 	struct consul_summary	 summary;
 	struct replica_state	 state;
 };
@@ -194,6 +197,18 @@ open_consul(struct origin *o, int dir)
 		close(raft);
 }
 
+/* The directory may be a follower's copy, or have one beside Consul's files. */
+static void
+open_directory(struct origin *o, int dir)
+{
+	bool	is_copy = faccessat(dir, "meta", F_OK, 0) == 0;
+
+	if (!o->found)
+		o->copy_dir = open_in(dir, is_copy ? "." : FOLLOWER_PATH);
+	if (o->copy_dir == -1 || faccessat(dir, "raft", F_OK, 0) == 0)
+		open_consul(o, dir);
+}
+
 struct origin *
 origin_open(const char *path, bool found)
 {
@@ -204,24 +219,36 @@ origin_open(const char *path, bool found)
 	o->path = xstrdup(path);
 	o->found = found;
 	wb_init(&o->bytes, 0);
-	o->files.archive = o->files.log = -1;
+	o->files.archive = o->files.log = o->copy_dir = -1;
 	fd = open_in(AT_FDCWD, path);
 	if (fd == -1 || fstat(fd, &st) == -1)
 		fail(o, "%s", strerror(errno));
 	else if (S_ISDIR(st.st_mode)) {
-		open_consul(o, fd);
+		open_directory(o, fd);
 		close(fd);
 	} else
 		o->files.archive = fd;
 	return o;
 }
 
+struct origin *
+origin_open_to_copy(const char *path)
+{
+	struct origin	*o = origin_open(path, true);
+
+	o->export = true;
+	return o;
+}
+
 /* Its open files, and the number of them. */
 static size_t
-list_files(const struct origin_files *f, int *fd)
+list_files(const struct origin *o, int *fd)
 {
-	size_t	i, n = 0;
+	const struct origin_files	*f = &o->files;
+	size_t				 i, n = 0;
 
+	if (o->copy_dir != -1)
+		fd[n++] = o->copy_dir;
 	if (f->archive != -1)
 		fd[n++] = f->archive;
 	if (f->log != -1)
@@ -245,7 +272,7 @@ origin_free(struct origin *o)
 
 	if (o == NULL)
 		return;
-	for (n = list_files(&o->files, fd); n > 0; n--)
+	for (n = list_files(o, fd); n > 0; n--)
 		close(fd[n - 1]);
 	wb_free(&o->bytes);
 	schema_clear(&consul_summary_schema, &o->summary);
@@ -264,17 +291,6 @@ send_all(int fd, const void *bytes, size_t n)
 	for (; n > 0; p += k, n -= (size_t)k)
 		if ((k = write(fd, p, n)) <= 0)
 			_exit(1);
-}
-
-static bool
-note_token(const struct acl_token *token, void *arg)
-{
-	struct consul_summary	*sum = arg;
-
-	if (token->expires.sec != 0)
-		return true;
-	str_set(&sum->token, token->secret);
-	return false;
 }
 
 static void
@@ -297,10 +313,42 @@ note_features(struct consul_summary *sum, const struct wbuf *state)
 	}
 }
 
+void
+origin_try(const struct consul_copy *copy, struct consul_summary *sum)
+{
+	const struct origin_files	 files = { .log = -1, .copy = copy };
+	struct store			*store;
+	struct wbuf			 w;
+	char				 err[512];
+
+	if (origin_load(&files, &store, sum, err, sizeof(err)) == 0) {
+		str_set(&sum->error, err);
+		return;
+	}
+	wb_init(&w, 0);
+	store_dump(store, &w);
+	note_features(sum, &w);
+	wb_free(&w);
+}
+
+/* Returns 0, or -1 with a message in err. */
+static int
+read_copy(struct origin *o, struct consul_copy *copy, char *err, size_t errlen)
+{
+	if (o->copy_dir == -1)
+		return 0;
+	o->files.copy = copy;
+	if (fchdir(o->copy_dir) == 0)
+		return copy_disk_look(".", FOLLOWER_PATH, copy, err, errlen);
+	(void)snprintf(err, errlen, FOLLOWER_PATH ": %s", strerror(errno));
+	return -1;
+}
+
 static _Noreturn void
-reader(const struct origin *o, int out, bool sandbox)
+reader(struct origin *o, int out, bool sandbox)
 {
 	struct consul_summary	 sum = { 0 };
+	struct consul_copy	 copy;
 	struct store		*store;
 	uint64_t		 index = 0;
 	struct wbuf		 head, w;
@@ -308,14 +356,15 @@ reader(const struct origin *o, int out, bool sandbox)
 
 	wb_init(&head, 0);
 	wb_init(&w, 0);
-	if (sandbox_syscalls(&reader_role, err, sizeof(err)) == 0 || !sandbox)
+	o->files.export = o->export ? &w : NULL;
+	if (read_copy(o, &copy, err, sizeof(err)) == 0 &&
+	    (sandbox_syscalls(&reader_role, err, sizeof(err)) == 0 || !sandbox))
 		index = origin_load(&o->files, &store, &sum, err, sizeof(err));
-	if (index != 0)
-		store_dump(store, &w);
-	else
+	if (index == 0)
 		str_set(&sum.error, err);
+	else if (!o->export)
+		store_dump(store, &w);
 	if (index != 0 && o->summary_only) {
-		store_each_acl_manager(store, note_token, &sum);
 		note_features(&sum, &w);
 		wb_reset(&w);
 	}
@@ -366,7 +415,8 @@ understand(struct origin *o, int status)
 		fail(o, "%s", str_or(o->summary.error, "there is no state"));
 	else {
 		head = o->bytes.len - r.n;
-		store_dump_restore_mark(RESTORE_MARK_IMPORT, &o->bytes);
+		if (!o->export)
+			store_dump_restore_mark(RESTORE_MARK_IMPORT, &o->bytes);
 		o->state.p = o->bytes.p + head;
 		o->state.len = o->bytes.len - head;
 	}
@@ -391,7 +441,7 @@ origin_read(struct origin *o, bool sandbox)
 		fail(o, "cannot create a pipe: %s", strerror(errno));
 		return;
 	}
-	n = list_files(&o->files, keep);
+	n = list_files(o, keep);
 	keep[n++] = fds[1];
 	keep[n++] = log_fileno();
 	qsort(keep, n, sizeof(keep[0]), cmp_int);
@@ -431,4 +481,25 @@ origin_state(const struct origin *o, const char *node_id, char *err,
 	else
 		return &o->state;
 	return NULL;
+}
+
+int
+origin_copy(const struct origin *o, struct consul_copy *copy, char *err,
+    size_t errlen)
+{
+	const struct consul_summary	*sum = &o->summary;
+
+	if (o->error[0] != '\0' ||
+	    origin_parse_export(o->state.p, o->state.len, copy) == -1 ||
+	    copy->tail.index != sum->tail.index) {
+		(void)snprintf(err, errlen, "data_dir: %s: %s", o->path,
+		    str_or(o->error, "Consul's log has an entry that is too "
+		    "large or invalid"));
+		return -1;
+	}
+	copy->term = sum->current_term > sum->tail.term ? sum->current_term :
+	    sum->tail.term;
+	copy->vote = COPY_VOTE_UNKNOWN;
+	copy->origin = copy_origin(sum);
+	return 0;
 }

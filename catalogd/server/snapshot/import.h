@@ -1,6 +1,6 @@
 /*
  * The state that a server without a log begins one with (restore): a backup, or
- * what a Consul server left in its data directory.
+ * what a Consul server or a follower left in its data directory.
  *
  *	origin_open()	opens its files, before the sandbox closes
  *	origin_read()	has a process of its own read them, that has nothing
@@ -14,6 +14,7 @@
 
 #include <stdbool.h>
 
+#include "catalogd/follower/copy.h"
 #include "catalogd/raft/raft.h"
 #include "common/takeover/vote.h"
 
@@ -24,6 +25,8 @@ struct origin;
  * this server was its only one.
  */
 struct origin *origin_open(const char *path, bool found);
+/* Opens a data directory for origin_copy(), in place of origin_state(). */
+struct origin *origin_open_to_copy(const char *path);
 void origin_free(struct origin *);
 /* sandbox: it must be had. */
 void origin_read(struct origin *, bool sandbox);
@@ -32,5 +35,13 @@ void origin_summarize(struct origin *, struct consul_summary *);
 /* NULL and err: one line that names the path. */
 const struct replica_state *origin_state(const struct origin *,
     const char *node_id, char *err, size_t errlen);
+/* Fills an empty copy with Consul's log.  Returns 0, or -1 as above. */
+int origin_copy(const struct origin *, struct consul_copy *, char *err,
+    size_t errlen);
+/*
+ * Imports a copy into a store that is never freed, so call it in a forked
+ * process.  The summary gets the error, or else the features that disco lacks.
+ */
+void origin_try(const struct consul_copy *, struct consul_summary *);
 
 #endif

@@ -4,6 +4,7 @@
 #ifndef CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
 #define CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
 
+#include "catalogd/follower/copy.h"
 #include "catalogd/server/snapshot/consul_raftdb.h"
 #include "catalogd/store/store.h"
 
@@ -28,6 +29,8 @@ struct origin_files {
 	size_t	 nsegments;
 	struct origin_snapshot snapshot[ORIGIN_SNAPSHOTS]; /* newest first */
 	size_t	 nsnapshots;
+	const struct consul_copy *copy;	/* of a follower, or NULL */
+	struct wbuf *export;	/* gets Consul's log as it is, or is NULL */
 };
 
 /*
@@ -37,5 +40,7 @@ struct origin_files {
  */
 uint64_t origin_load(const struct origin_files *, struct store **,
     struct consul_summary *, char *err, size_t errlen);
+/* Reads an export into an empty copy.  Returns 0, or -1 if it is invalid. */
+int origin_parse_export(const uint8_t *, size_t, struct consul_copy *);
 
 #endif

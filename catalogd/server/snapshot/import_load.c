@@ -14,10 +14,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "catalogd/follower/wire.h"
 #include "catalogd/server/snapshot/verify.h"
 #include "common/snapshot/archive.h"
 #include "common/base/crc64.h"
 #include "common/codec/json.h"
+#include "common/codec/msgpack.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -105,7 +107,7 @@ read_tail(const struct json *meta, struct consul_summary *sum)
 	if (j == NULL || (j = json_get(j, "Servers")) == NULL)
 		return true;
 	for (j = j->child; j != NULL; j = j->next)
-		if (!consul_summary_add(sum, json_text(j, "ID"),
+		if (!consul_servers_add(&sum->tail.servers, json_text(j, "ID"),
 		    json_text(j, "Address"), number_of(j, "Suffrage") == 0))
 			return false;
 	return true;
@@ -206,13 +208,55 @@ map_file(int fd, size_t *len)
 	return p == MAP_FAILED ? NULL : p;
 }
 
+static void
+export_snapshot(struct wbuf *w, uint64_t index, const struct consul_tail *tail,
+    const uint8_t *state, size_t len)
+{
+	struct wbuf	conf;
+
+	wb_init(&conf, 0);
+	consul_servers_encode(&tail->servers, &conf);
+	wb_u64(w, index);
+	wb_u64(w, tail->term);
+	wb_u64(w, tail->conf_index);
+	mp_raw(w, conf.p, conf.len);
+	mp_raw(w, state != NULL ? state : conf.p, len);
+	wb_free(&conf);
+}
+
+int
+origin_parse_export(const uint8_t *p, size_t len, struct consul_copy *copy)
+{
+	struct log_snapshot	s;
+	struct consul_record	x;
+	struct rbuf		r;
+
+	rb_init(&r, p, len);
+	s.index = rb_u64(&r);
+	s.term = rb_u64(&r);
+	s.conf_index = rb_u64(&r);
+	s.conf = mp_get_raw(&r, &s.conf_len);
+	s.data = mp_get_raw(&r, &s.data_len);
+	if (rb_ok(&r) && s.index != 0 && s.term != 0)
+		(void)copy_set_snapshot(copy, &s);
+	while (r.n > 0) {
+		consul_record_get(&r, &x);
+		if (!rb_ok(&r) || x.index != copy->tail.index + 1 ||
+		    x.len + x.extlen > CONSUL_ENTRY_MAX)
+			return -1;
+		copy_append(copy, &x);
+	}
+	return rb_ok(&r) ? 0 : -1;
+}
+
 static uint64_t
 load_consul(const struct origin_files *f, struct store **s,
     struct consul_summary *sum, char *err, size_t errlen)
 {
 	struct wal_segment	 segment[WAL_SEGMENTS_MAX], *x = segment;
 	struct consul_log	 log = { .wal = f->wal, .segment = segment,
-				    .nsegments = f->nsegments };
+				    .nsegments = f->nsegments,
+				    .records = f->export };
 	const char		*name = f->wal ? "raft/wal/wal-meta.db" :
 				    "raft.db";
 	uint64_t		 begin, index;
@@ -230,6 +274,8 @@ load_consul(const struct origin_files *f, struct store **s,
 			    strerror(errno));
 	}
 	state = newest(f, s, &begin, &len, sum);
+	if (f->export != NULL)
+		export_snapshot(f->export, begin, &sum->tail, state, len);
 	index = consul_log_replay(*s, begin, state, len, &log, sum, err,
 	    errlen);
 	/* A server may have acknowledged entries that only this snapshot has. */
@@ -244,12 +290,46 @@ load_consul(const struct origin_files *f, struct store **s,
 	return index;
 }
 
+/* ---- a follower's copy ---- */
+
+static uint64_t
+load_copy(const struct consul_copy *c, struct store *s,
+    struct consul_summary *sum, char *err, size_t errlen)
+{
+	const struct log_snapshot	*snap = &c->snapshot;
+	const struct consul_log		 log = { .entry = c->entry,
+					    .nentries = c->n };
+
+	sum->tail.term = snap->term;
+	sum->tail.conf_index = snap->conf_index;
+	(void)consul_servers_decode(snap->conf, snap->conf_len,
+	    &sum->tail.servers);
+	if (snap->index != 0 && load_state(s, snap->index, snap->data,
+	    snap->data_len, err, errlen) == 0)
+		return 0;
+	return consul_log_replay(s, snap->index, snap->data, snap->data_len,
+	    &log, sum, err, errlen);
+}
+
 uint64_t
 origin_load(const struct origin_files *f, struct store **s,
     struct consul_summary *sum, char *err, size_t errlen)
 {
+	uint64_t	index;
+
 	memset(sum, 0, sizeof(*sum));
 	*s = store_new();
-	return f->log == -1 ? load_archive(f->archive, *s, err, errlen) :
-	    load_consul(f, s, sum, err, errlen);
+	if (f->log == -1 && f->copy == NULL)
+		return load_archive(f->archive, *s, err, errlen);
+	if (f->log != -1) {
+		index = load_consul(f, s, sum, err, errlen);
+		/* The copy is the later log, unless Consul has run since. */
+		if (index == 0 || f->copy == NULL ||
+		    f->copy->origin != copy_origin(sum))
+			return index;
+		store_free(*s);
+		*s = store_new();
+		schema_clear(&consul_summary_schema, sum);
+	}
+	return load_copy(f->copy, *s, sum, err, errlen);
 }

@@ -1,0 +1,154 @@
+/*
+ * The trial import.  See trial.h.
+ *
+ * The process writes one message to a pipe and exits: "E" and the error, or "F"
+ * and the features.  The message fits into the pipe's buffer.
+ */
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/snapshot/import.h"
+#include "catalogd/trial.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define DEADLINE_MS	600000
+
+struct trial {
+	struct ev		*ev;
+	struct worker		*worker;	/* NULL unless a trial runs */
+	struct ev_timer		*deadline;
+	int			 pipe;
+	struct trial_result	 running, last;
+	void			 (*ended)(void *);
+	void			*arg;
+};
+
+static _Noreturn void
+try_import(const struct consul_copy *copy, int out)
+{
+	struct consul_summary	sum = { 0 };
+	struct wbuf		w;
+
+	log_set_level(LOG_L_ERR);
+	origin_try(copy, &sum);
+	wb_init(&w, 0);
+	wb_printf(&w, "%c%s", sum.error != NULL ? 'E' : 'F',
+	    str_or(sum.error, ""));
+	for (size_t i = 0; i < sum.features.n && sum.error == NULL; i++)
+		wb_printf(&w, "%s%s", i > 0 ? " " : "", sum.features.item[i]);
+	_exit(fd_write_all(out, w.p, w.len < PIPE_BUF ? w.len : PIPE_BUF) == -1);
+}
+
+static void
+end_trial(struct trial *t, const char *error, const char *features)
+{
+	ev_timer_stop(t->deadline);
+	t->worker = NULL;
+	free(t->last.error);
+	free(t->last.features);
+	t->last = t->running;
+	t->last.ended_ms = ev_now(t->ev);
+	t->last.error = xstrdup(error);
+	t->last.features = xstrdup(str_or(features, NULL));
+	t->ended(t->arg);
+}
+
+static void
+on_exited(int status, void *arg)
+{
+	struct trial	*t = arg;
+	char		 text[PIPE_BUF + 1];
+	ssize_t		 n = read(t->pipe, text, PIPE_BUF);
+
+	close(t->pipe);
+	text[n > 0 ? n : 0] = '\0';
+	if (status != 0 || n <= 0)
+		end_trial(t, "the process ended without a result, perhaps for "
+		    "lack of memory", NULL);
+	else if (text[0] == 'E')
+		end_trial(t, text + 1, NULL);
+	else
+		end_trial(t, NULL, text + 1);
+}
+
+static void
+on_deadline(void *arg)
+{
+	struct trial	*t = arg;
+
+	if (t->worker == NULL) {
+		end_trial(t, "no process could be started", NULL);
+		return;
+	}
+	worker_forget(t->worker);
+	close(t->pipe);
+	end_trial(t, "the process did not finish in ten minutes", NULL);
+}
+
+void
+trial_run(struct trial *t, const struct consul_copy *copy)
+{
+	int	fds[2];
+	pid_t	pid;
+
+	if (ev_timer_pending(t->deadline))
+		return;
+	t->running = (struct trial_result){
+		.term = copy->tail.term, .index = copy->tail.index,
+		.snapshot = copy->snapshot.index
+	};
+	ev_timer_set(t->deadline, 0);
+	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) == -1)
+		return;
+	if ((pid = fork_alone(&fds[1], 1)) == 0)
+		try_import(copy, fds[1]);
+	close(fds[1]);
+	if (pid == -1) {
+		close(fds[0]);
+		return;
+	}
+	t->pipe = fds[0];
+	t->worker = worker_watch(t->ev, pid, on_exited, t);
+	ev_timer_set(t->deadline, DEADLINE_MS);
+}
+
+const struct trial_result *
+trial_result(const struct trial *t)
+{
+	return &t->last;
+}
+
+struct trial *
+trial_new(struct ev *ev, void (*ended)(void *), void *arg)
+{
+	struct trial	*t = xcalloc(1, sizeof(*t));
+
+	t->ev = ev;
+	t->deadline = ev_timer_new(ev, on_deadline, t);
+	t->ended = ended;
+	t->arg = arg;
+	return t;
+}
+
+void
+trial_free(struct trial *t)
+{
+	if (t == NULL)
+		return;
+	if (t->worker != NULL)
+		close(t->pipe);
+	worker_forget(t->worker);
+	ev_timer_free(t->deadline);
+	free(t->last.error);
+	free(t->last.features);
+	free(t);
+}

@@ -1,0 +1,30 @@
+/*
+ * The trial import: a forked process imports a follower's copy of Consul's log,
+ * to find out whether a takeover would succeed and what it would lose.
+ */
+#ifndef CATALOGD_TRIAL_H
+#define CATALOGD_TRIAL_H
+
+#include "catalogd/follower/copy.h"
+#include "common/net/ev.h"
+
+struct trial;
+
+struct trial_result {
+	uint64_t	 term, index;	/* of the last entry; 0 before a trial */
+	uint64_t	 snapshot;	/* the index of the snapshot */
+	uint64_t	 ended_ms;
+	char		*error;		/* NULL if the import has succeeded */
+	char		*features;	/* in sentences, or NULL if none is lost */
+};
+
+/* `ended` runs after each trial. */
+struct trial *trial_new(struct ev *, void (*ended)(void *), void *arg);
+void trial_free(struct trial *);	/* NULL is allowed. */
+
+/* Begins a trial, unless one is running. */
+void trial_run(struct trial *, const struct consul_copy *);
+/* Returns the result of the last trial that has ended. */
+const struct trial_result *trial_result(const struct trial *);
+
+#endif
