@@ -1,52 +1,72 @@
 # shellcheck shell=bash
-# The hosts of interop/rolling and interop/rolling-faults, which rolling.py drives.
-# VOTERS servers are followed by a client of Consul and a client of disco.  All use
-# TLS and ACLs, and no configuration has a management token.
+# The hosts of the tests of the rolling upgrade, which rolling_site.py drives.  VOTERS
+# servers are followed by as many spare servers, a client of Consul and a client of disco.
+# All use TLS and ACLs.
 
-. tests/interop/lib.sh && . tests/cluster.sh && . tests/fault/driver.sh
+. tests/interop/lib.sh && . tests/cluster.sh && . tests/doctor.sh && . tests/fault/driver.sh
 
-export VOTERS=${VOTERS:-3} AGENT_TOKEN=5d1c9f0e-52b1-4c0e-9a57-3f6f0c1d2e4b
+# Every server has the management token, so a second cluster would accept writes too.
+export VOTERS=${VOTERS:-3} TOKEN=5d1c9f0e-52b1-4c0e-9a57-3f6f0c1d2e4b
+LEAVE_TOKEN=0b7f3c52-6d0e-4a41-8f1b-92c4e5a7d310
 # disco is one file with Consul's name, and gets Consul's command line.
-DISCO=$T/consul
+DISCO=$T/disco/consul
+declare -A PID PROGRAM=([consul]=$CONSUL [disco]=$DISCO [0.7.0]=$T/0.7.0/consul)
+mkdir "$T/disco" "$T/0.7.0"
 ln -s "$BIN/discoctl" "$DISCO"
-declare -A PID
+link_0_7_0() { RELEASE=a281ea86 old_programs && ln -sf "$OLD_PROGRAMS/discoctl" "${PROGRAM[0.7.0]}"; }
 
-net_up $((VOTERS + 2))
+net_up $((2 * VOTERS + 2))
 (cd "$T" && "$CONSUL" tls ca create && "$CONSUL" tls cert create -server &&
     "$CONSUL" tls cert create -client) >/dev/null || { fail "Consul creates certificates"; finish; }
 for n in $NODES; do
-	role=client settings=
-	[ "${n#node}" -gt "$VOTERS" ] || role=server settings="\"server\": true, \"bootstrap_expect\": $VOTERS,"
+	role=server
+	[ "${n#node}" -le $((2 * VOTERS)) ] || role=client
 	cat >"$T/$n/consul.json" <<-J
-	{ $settings "node_name": "$n", "bind_addr": "$(ip_of "$n")", "data_dir": "$T/$n/data",
-	  "retry_join": [ $(seq -s , -f '"10.0.0.%g"' 2 $((VOTERS + 1))) ], "retry_interval": "1s",
+	{ "node_name": "$n", "bind_addr": "$(ip_of "$n")", "data_dir": "$T/$n/data",
+	  "retry_join": [ $(seq -s , -f '"10.0.0.%g"' 2 $((2 * VOTERS + 1))) ], "retry_interval": "1s",
 	  "disable_update_check": true, "encrypt": "b2YgdGhlIHJvbGxpbmcgdXBncmFkZSB0ZXN0cyAhISE=",
 	  "ca_file": "$T/consul-agent-ca.pem", "cert_file": "$T/dc1-$role-consul-0.pem",
 	  "key_file": "$T/dc1-$role-consul-0-key.pem", "verify_incoming_rpc": true,
 	  "verify_outgoing": true, "verify_server_hostname": true,
-	  "acl": { "enabled": true, "default_policy": "deny", "tokens": { "agent": "$AGENT_TOKEN" } } }
+	  "acl": { "enabled": true, "default_policy": "deny",
+	    "tokens": { "agent": "$TOKEN", "agent_master": "$LEAVE_TOKEN" } } }
 	J
+	# Consul compacts its log early, so that a short test also meets its snapshots.
+	[ $role = client ] || configure "$n" "{ \"server\": true, \"bootstrap_expect\": $VOTERS,
+	    \"acl\": { \"tokens\": { \"master\": \"$TOKEN\" } },
+	    \"autopilot\": { \"server_stabilization_time\": \"1s\" },
+	    \"raft_snapshot_threshold\": 256, \"raft_snapshot_interval\": \"5s\", \"raft_trailing_logs\": 256 }"
 done
+echo '{ "accept_feature_loss": true }' >"$T/accept.json"
 
-program_of() { if [ "$1" = consul ]; then echo "$CONSUL"; else echo "$DISCO"; fi; }
-# start_as NODE consul|disco [OPTION...]
+# start_as NODE consul|disco|0.7.0 [OPTION...]
 start_as() {
-	run_on "$1" consul.log "$(program_of "$2")" agent -config-file "$T/$1/consul.json" "${@:3}"
+	run_on "$1" consul.log "${PROGRAM[$2]}" agent -config-file "$T/$1/consul.json" "${@:3}"
 	PID[$1]=$!
 }
-# stop_with NODE KILL|TERM|INT: INT makes a server leave.
-stop_with() {
-	if [ "$2" = KILL ]; then crash_host "$1"; else kill_wait "-$2" "${PID[$1]}"; fi
-}
 # run_as NODE consul|disco [OPTION...]: runs an agent that is expected to exit.
-run_as() { on "$1" timeout "$HANGS_S" "$(program_of "$2")" agent -config-file "$T/$1/consul.json" "${@:3}"; }
-for n in $NODES; do [ "${n#node}" -gt "$VOTERS" ] || configure "$n" '{ "skip_leave_on_interrupt": false }'; done
+run_as() { on "$1" timeout "$HANGS_S" "${PROGRAM[$2]}" agent -config-file "$T/$1/consul.json" "${@:3}"; }
+# stop_with NODE KILL|TERM|leave|power
+stop_with() {
+	case $2 in
+	KILL) crash_host "$1" ;;
+	TERM) kill_wait "${PID[$1]}" ;;
+	power) disk_power_cut "$1" ;;
+	leave)
+		# The agent's own token for this needs no leader.
+		on "$1" curl -s -m 60 -X PUT -H "X-Consul-Token: $LEAVE_TOKEN" \
+		    http://127.0.0.1:8500/v1/agent/leave >/dev/null
+		wait_stopped "${PID[$1]}" ;;
+	esac
+}
 
-doctor_says() { CONSUL_HTTP_TOKEN=$3 says "$2" ctl "$1" doctor; } # NODE TEXT TOKEN
+# reports NODE KIND [TEXT]: does doctor have this finding?
+reports() { CONSUL_HTTP_TOKEN=$TOKEN has_finding "$@"; }
 
 # way_back NODE...: the commands of the migration guide, for stopped servers.
 way_back() {
 	local n newest
+	rm -f "$T/ranks"
 	for n in "$@"; do
 		check "$n saves its state" run_as "$n" disco -save "$T/$n.snap"
 		"$DISCO" snapshot inspect "$T/$n.snap" |

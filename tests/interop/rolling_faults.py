@@ -1,0 +1,174 @@
+"""
+The seeded schedule of interop/rolling-faults.  rolling_site.py has the rules.
+
+Each step begins two faults, may replace a Consul server, and then repairs everything.
+Every kind of fault comes at least once.  The pauses are part of the schedule, and decide
+no verdict.
+"""
+import os
+import random
+import time
+
+from rolling_site import ERRORS, TOKEN, VOTERS, Site, run, shell, until
+
+DICE = random.Random(int(os.environ["SEED"]))
+
+
+def pick(hosts):
+    """Returns one of these hosts that runs, in a list that is empty if none does."""
+    hosts = [host for host in hosts if host.runs]
+    return DICE.sample(hosts, min(1, len(hosts)))
+
+
+def known_leader(site):
+    """Returns a list with the leader, or an empty one."""
+    try:
+        address = site.reader.get("status/leader", "")
+    except ERRORS:
+        return []
+    return [host for host in site.servers if host.runs and host.raft_address == address]
+
+
+def start_consul(host):
+    """An operator starts Consul, and goes back to disco if that is refused."""
+    if host.fence() is None:
+        host.start("consul")
+    else:
+        host.refuses_consul()
+        host.start("disco")
+
+
+# Each fault returns the hosts that it has affected.
+
+def kill(site):
+    hosts = pick(DICE.choice([site.servers, known_leader(site)]))
+    for host in hosts:
+        host.stop("KILL")
+    return hosts
+
+
+def partition(site):
+    hosts = pick(site.servers)
+    for host in hosts:
+        shell("isolate", host.name)
+    return hosts
+
+
+def lag(site):
+    """A Consul follower falls behind, and then the leader dies."""
+    leaders = known_leader(site)
+    hosts = pick([host for host in site.running("consul") if host not in leaders])
+    for leader, host in zip(leaders, hosts):
+        shell("cut_link", leader.name, host.name, 8300)
+        time.sleep(1)
+        leader.stop("KILL")
+    return hosts
+
+
+def power_cut(site):
+    """A disco server loses power while the majority depends on it, and the leader dies."""
+    leaders = known_leader(site)
+    hosts = pick([host for host in site.running("disco") if host in site.hosts[:VOTERS]])
+    others = [host for host in site.servers if host not in leaders + hosts]
+    for host in hosts:
+        for leader in leaders:
+            for other in others[:(len(site.servers) - 1) // 2]:
+                shell("cut_link", leader.name, other.name, 8300)
+        time.sleep(1)
+        host.stop("power")
+        for leader in pick(leaders):
+            leader.stop("KILL")
+        host.start("disco")
+    return hosts
+
+
+def put_back(site):
+    hosts = pick(site.running("disco"))
+    for host in hosts:
+        host.stop(DICE.choice(["TERM", "leave"]))
+        start_consul(host)
+    return hosts
+
+
+def wrong_program(site):
+    """A server crashes, and the other program starts on its data directory."""
+    hosts = pick(site.servers)
+    for host in hosts:
+        host.stop("KILL")
+        if host.ran == "consul":
+            host.start("disco")
+            time.sleep(DICE.uniform(0, 2))
+            host.stop("KILL")
+        start_consul(host)
+    return hosts
+
+
+def empty_servers(site):
+    hosts = site.spares[:DICE.choice([1, VOTERS])]
+    for host in hosts:
+        host.start("disco")
+        site.spares.remove(host)
+        site.servers.append(host)
+    return hosts
+
+
+def remove(site):
+    """Removes a server from Consul's configuration.  Consul adds it again while it lives."""
+    hosts = [] if site.founders() else pick(site.servers)
+    for host in hosts:
+        try:
+            site.reader.put("operator/raft/peer?address=" + host.raft_address, TOKEN,
+                            method="DELETE")
+        except ERRORS as error:
+            shell("say", "Consul has not removed it: %s" % error)
+    return hosts
+
+
+def replace(site):
+    for host in pick(site.running("consul")):
+        site.replace(host, DICE.choice(["KILL", "TERM", "leave"]))
+
+
+def step(site, faults, replaces):
+    for fault in faults:
+        shell("say", "%s: %s" % (fault.__name__, fault(site)))
+        time.sleep(DICE.uniform(0, 3))
+    if replaces:
+        replace(site)
+    time.sleep(DICE.choice([0.2, 1, 4, 12]))
+    shell("heal_all")
+    for host in site.servers:
+        if not host.runs:
+            host.start(host.ran)
+    now = time.monotonic()
+    if DICE.random() < 0.7:
+        until("writes resume", lambda: any(host.has_written_since(now) for host in site.hosts))
+
+
+def main():
+    shell("say", "seed %s" % os.environ["SEED"])
+    site = Site(session_checks=(), timeout=2)
+    # Consul does not sync its node ID.
+    shell("sync", "-f", *[host.data for host in site.servers])
+    faults = [kill, partition, lag, power_cut, put_back, wrong_program, empty_servers, remove]
+    DICE.shuffle(faults)
+    while faults:
+        if not site.running("disco"):
+            replace(site)
+            site.await_writes(site.running("disco"))
+        step(site, [faults.pop(), faults.pop()], len(site.running("consul")) > len(faults) // 2)
+    while site.running("consul"):
+        step(site, [DICE.choice([kill, partition, lag, power_cut])], True)
+    site.verify_upgrade()
+
+    shell("say", "Consul is started on every data directory")
+    for host in site.servers:
+        host.stop("KILL")
+    for host in site.servers:
+        host.refuses_consul()
+    for host in site.servers:
+        host.start("disco")
+    site.verify_data()
+
+
+run(main)
