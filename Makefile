@@ -319,8 +319,10 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 VOTERS=3 tests/fault/year
 	$(MAKE) $(BUILD)/tests/unit/common_takeover_test
 	DEEPER=1 CK_FORK=no $(BUILD)/tests/unit/common_takeover_test
-	BUILD=$(BUILD) VOTERS=5 tests/interop/rolling
-	for i in 1 2 3 4 5; do BUILD=$(BUILD) SEED=$$(date +%s) VOTERS=5 \
+	BUILD=$(BUILD) PARTS=all tests/interop/rolling
+	BUILD=$(BUILD) PARTS=all VOTERS=5 tests/interop/rolling
+	BUILD=$(BUILD) STOP=TERM LEADER=last tests/interop/rolling-vault
+	for i in 3 3 3 5 5 5; do BUILD=$(BUILD) SEED=$$(date +%s) VOTERS=$$i \
 	    tests/interop/rolling-faults || exit 1; done
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
