@@ -1,5 +1,5 @@
 """
-The parts of interop/rolling, which the arguments name.  rolling_site.py has the rules
+The parts of interop/rolling, which the argument names.  rolling_site.py has the rules
 that all of them check.  The datacenter returns to Consul between two parts.
 """
 import filecmp
@@ -319,7 +319,8 @@ PARTS = {
 
 
 def main():
-    parts = PARTS if sys.argv[1:] == ["all"] else {name: PARTS[name] for name in sys.argv[1:]}
+    names = PARTS if sys.argv[1] == "all" else sys.argv[1].split(",")
+    parts = {name: PARTS[name] for name in names}
     site = Site()
     for name, part in parts.items():
         if part is not lost_log or not site.founders():
