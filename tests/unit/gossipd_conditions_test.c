@@ -252,12 +252,14 @@ START_TEST(other_versions_are_counted_and_named)
 	cluster(1);
 	announce("same", DISCO_BUILD);
 	ck_assert_str_eq(conditions(), "");
+	announce("follower", "1.16.4:disco" DISCO_VERSION);
+	ck_assert_str_eq(conditions(), "");
 	announce("old", "1.8.7:disco0.4.0");
 	announce("other", "1.16.4:0f1e2d3c");
-	ck_assert_str_eq(conditions(), "mixed-versions: 1 of 4 members is "
+	ck_assert_str_eq(conditions(), "mixed-versions: 1 of 5 members is "
 	    "running another version than this node's " DISCO_VERSION ": old "
 	    "(0.4.0).\n"
-	    "consul-members: 1 of 4 members is running Consul: other "
+	    "consul-members: 1 of 5 members is running Consul: other "
 	    "(1.16.4).\n");
 	mesh_free(&m);
 }

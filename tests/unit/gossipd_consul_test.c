@@ -2,10 +2,12 @@
  * Who is let into which pool, under which tags, from which networks, with which
  * timing.
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/duration.h"
 #include "common/base/version.h"
+#include "common/types/names.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
 #include "tests/unit/common_unit.h"
@@ -366,6 +368,92 @@ START_TEST(our_own_tags_are_those_of_a_consul_agent)
 }
 END_TEST
 
+START_TEST(a_follower_has_the_tags_of_a_consul_server)
+{
+	struct conf_agent	a = {
+		.datacenter = (char *)(uintptr_t)"dc1", .port_rpc = 8300,
+		.port_wan = 8302, .use_tls = true, .bootstrap = true,
+		.follower = true, .standby = true, .takeover = true
+	};
+	struct strmap		t = { 0 };
+
+	consul_tags(&a, &t);
+	ck_assert_str_eq(strmap_get(&t, "role"), "consul");
+	ck_assert_str_eq(strmap_get(&t, "raft_vsn"), "3");
+	ck_assert_str_eq(strmap_get(&t, "use_tls"), "1");
+	ck_assert_str_eq(strmap_get(&t, "wan_join_port"), "8302");
+	ck_assert_str_eq(strmap_get(&t, TAG_STANDBY), "8300");
+	ck_assert_ptr_null(strmap_get(&t, TAG_DISCO));
+	ck_assert_ptr_null(strmap_get(&t, TAG_TAKEOVER));
+	ck_assert_ptr_null(strmap_get(&t, "bootstrap"));
+	strmap_clear(&t);
+
+	a.follower = a.standby = false;
+	a.server = true;
+	consul_tags(&a, &t);
+	ck_assert_str_eq(strmap_get(&t, TAG_TAKEOVER), "1");
+	ck_assert_ptr_null(strmap_get(&t, TAG_STANDBY));
+	strmap_clear(&t);
+}
+END_TEST
+
+static bool
+copy_from(struct strmap *copied, const char *const *tags)
+{
+	struct wbuf	meta;
+	bool		changed;
+
+	changed = consul_copy_features(copied, said("s", &meta, tags).meta);
+	wb_free(&meta);
+	return changed;
+}
+
+START_TEST(a_follower_copies_the_newest_build_and_few_features)
+{
+	struct strmap	t = { 0 };
+	char		name[16];
+
+	ck_assert(!copy_from(&t, TAGS("build", "1.8.7:", "acls", "2")));
+	ck_assert(copy_from(&t, TAGS("build", "1.16.4:abc", "ft_fs", "1")));
+	ck_assert(!copy_from(&t, TAGS("build", "1.9.17:", "ft_fs", "1")));
+	ck_assert_str_eq(strmap_get(&t, "build"), "1.16.4:disco" DISCO_VERSION);
+	ck_assert_str_eq(strmap_get(&t, "ft_fs"), "1");
+	/* These would make the follower an invalid server, or its meta long. */
+	ck_assert(!copy_from(&t, TAGS("ft_a", "x", "ft_b", "-1",
+	    "ft_with_a_long_name", "1")));
+	for (int i = 0; i < 100; i++) {
+		(void)snprintf(name, sizeof(name), "ft_%d", i);
+		(void)copy_from(&t, TAGS(name, "1"));
+	}
+	ck_assert_uint_lt(t.n, 10);
+	strmap_clear(&t);
+}
+END_TEST
+
+START_TEST(a_newcomer_notices_and_admits_consuls_servers)
+{
+	struct consul_rules	rules = {
+		.name = "me", .id = "me", .dc = "dc1", .server = true
+	};
+	struct wbuf		meta[2];
+	struct swim_said	consul, follower;
+
+	consul = said("c", &meta[0], TAGS(SERVER, "dc", "dc1"));
+	follower = said("f", &meta[1], TAGS(SERVER, "dc", "dc1", TAG_STANDBY,
+	    "8300"));
+	ck_assert_ptr_nonnull(consul_admit(&rules, &consul, 1));
+	ck_assert_ptr_null(consul_admit(&rules, &follower, 1));
+	ck_assert_ptr_null(consul_server_clash(&rules, &follower));
+	rules.newcomer = true;
+	ck_assert_ptr_null(consul_admit(&rules, &consul, 1));
+	ck_assert_ptr_null(consul_admit(&rules, &follower, 1));
+	ck_assert_ptr_nonnull(consul_server_clash(&rules, &consul));
+	ck_assert_ptr_nonnull(consul_server_clash(&rules, &follower));
+	wb_free(&meta[0]);
+	wb_free(&meta[1]);
+}
+END_TEST
+
 START_TEST(meta_without_the_magic_byte_is_a_role)
 {
 	struct strmap	t = { 0 };
@@ -396,6 +484,9 @@ main(void)
 	    a_consul_server_is_left_out_of_a_list_and_keeps_nobody_out);
 	tcase_add_test(t, two_members_of_a_list_do_not_share_an_id);
 	tcase_add_test(t, our_own_tags_are_those_of_a_consul_agent);
+	tcase_add_test(t, a_follower_has_the_tags_of_a_consul_server);
+	tcase_add_test(t, a_follower_copies_the_newest_build_and_few_features);
+	tcase_add_test(t, a_newcomer_notices_and_admits_consuls_servers);
 	tcase_add_test(t, meta_without_the_magic_byte_is_a_role);
 	return unit_case_run("gossipd_consul", t);
 }

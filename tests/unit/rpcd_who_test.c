@@ -231,9 +231,10 @@ static const struct who {
 	{ "server", "client", false, true, RPC_TYPE_RAFT, RPC_TYPE_RAFT },
 };
 
-START_TEST(servers_alone_speak_raft)
+/* server_cas names the file of the only CAs that certify servers, or is NULL. */
+static void
+connect_as(const struct who *who, const char *server_cas)
 {
-	const struct who	*who = &whos[_i];
 	struct world		 w = { .ev = ev_new() };
 	struct rpc_tls		 server = { 0 }, client = { 0 };
 	struct server_id	 id = { .use_tls = true };
@@ -241,11 +242,19 @@ START_TEST(servers_alone_speak_raft)
 	struct calls		*calls = calls_new(w.ev);
 	struct known		*k = known_new("dc1");
 	struct serve		*serve;
+	char			*path, *pem;
 
 	log_init("test");
 	log_set_level(LOG_L_ERR);
 	load(&server, who->server, true, who->verify_name);
 	load(&client, who->client, false, false);
+	if (server_cas != NULL) {
+		xasprintf(&path, "%s/%s", dir, server_cas);
+		pem = file_read(path, 1 << 20, NULL);
+		rpc_tls_set_server_cas(&server, pem);
+		free(pem);
+		free(path);
+	}
 	if (who->server == NULL)
 		ck_assert_ptr_null(server.set);
 	if (who->known)
@@ -269,6 +278,24 @@ START_TEST(servers_alone_speak_raft)
 	rpc_tls_clear(&server);
 	rpc_tls_clear(&client);
 	ev_free(w.ev);
+}
+
+START_TEST(servers_alone_speak_raft)
+{
+	connect_as(&whos[_i], NULL);
+}
+END_TEST
+
+/* In the second case, the CA that the handshake trusts stands for Connect's. */
+START_TEST(a_follower_takes_only_its_configured_cas_word)
+{
+	struct who	who = {
+		"server", "server", true, true, RPC_TYPE_RAFT, RPC_TYPE_RAFT
+	};
+
+	connect_as(&who, "both-cas.pem");
+	who.handed = -1;
+	connect_as(&who, "other-ca.pem");
 }
 END_TEST
 
@@ -374,6 +401,7 @@ main(void)
 	tcase_add_test(tc, failed_server_stays_known_and_one_that_left_does_not);
 	tcase_add_test(tc, address_that_the_log_names_is_known_before_gossip);
 	tcase_add_loop_test(tc, servers_alone_speak_raft, 0, NELEM(whos));
+	tcase_add_test(tc, a_follower_takes_only_its_configured_cas_word);
 	tcase_add_loop_test(tc, verify_incoming_closes_unverified_connections,
 	    0, 2 * NELEM(reloads));
 	rc = unit_case_run("rpcd_who", tc);
