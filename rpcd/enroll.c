@@ -288,7 +288,7 @@ on_timer(void *arg)
 		    (uint64_t)left * 1000 : LOOK_MS);
 		return;
 	}
-	if ((id = servers_first(e->servers)) == NULL) {
+	if ((id = servers_after(e->servers, e->nasked)) == NULL) {
 		e->idle = true;
 		return;
 	}

@@ -370,7 +370,7 @@ choose(struct link_call *c, const char **why)
 		return servers_find(f->servers, c->fixed);
 	if (servers_have_follower(f->servers, NULL))
 		*why = ERR_NO_LEADER;
-	id = servers_first(f->servers);
+	id = servers_after(f->servers, c->ndials);
 	return id != NULL && id->disco && c->consul_only ? NULL : id;
 }
 

@@ -23,9 +23,7 @@
 
 #define UNACKED_MS 3000
 #define LINGER_MS 10000		/* catalogd is done with it, the peer silent */
-/* A follower's eighths of the connections that a server allows an address. */
-#define GRPC_EIGHTHS		6
-#define SNAPSHOT_EIGHTHS	1
+#define ENROLL_MS 30000		/* of silence on a relayed enrollment */
 
 /*
  * A connection that catalogd wants and that is being dialled.  For a snapshot
@@ -52,7 +50,7 @@ struct hand {
 	struct servers		*servers;
 	struct known		*known;
 	struct probes		*probes;
-	struct relays		*relays;
+	struct relays		*relays, *enrollments;
 	struct ipc		*ipc;
 	size_t			 conns_per_ip;	/* 0: this is no follower */
 	LIST_HEAD(, dial)	 dials;
@@ -71,6 +69,7 @@ hand_new(struct ev *ev, const struct dialler *d, struct servers *servers,
 	h->known = known;
 	h->probes = probes;
 	h->relays = relays_new(ev, LINGER_MS, true);
+	h->enrollments = relays_new(ev, ENROLL_MS, false);
 	LIST_INIT(&h->dials);
 	return h;
 }
@@ -103,6 +102,7 @@ hand_free(struct hand *h)
 		return;
 	dials_drop(h);
 	relays_free(h->relays);
+	relays_free(h->enrollments);
 	free(h);
 }
 
@@ -241,9 +241,10 @@ static void
 join_caller(struct dial *d, struct stream *server)
 {
 	static const struct stream_ops	 no_ops;
+	struct hand			*h = d->hand;
 
-	d->relay = relay_join(d->hand->relays,
-	    stream_new(d->hand->ev, d->caller, &no_ops, NULL), server);
+	d->relay = relay_join(d->type == RPC_TYPE_ANYBODY ? h->enrollments :
+	    h->relays, stream_new(h->ev, d->caller, &no_ops, NULL), server);
 	d->caller = -1;
 	relay_on_end(d->relay, on_relay_end, d);
 }
@@ -310,6 +311,9 @@ on_dialled(struct stream *s, const char *why, void *arg)
 	d->clear = !stream_is_secure(s);
 	d->stream = s;
 	stream_set_ops(s, &stream_ops, d);
+	/* Its type byte has gone out before the handshake. */
+	if (d->type == RPC_TYPE_ANYBODY)
+		on_sent(s, d);
 }
 
 /*
@@ -362,6 +366,7 @@ dial_new(struct hand *h, uint8_t type, const struct server_id *to)
 	return d;
 }
 
+/* Streams get two thirds of the limit, and each other type an eighth. */
 static bool
 has_room(const struct hand *h, uint8_t type, const char *server)
 {
@@ -371,8 +376,8 @@ has_room(const struct hand *h, uint8_t type, const char *server)
 	LIST_FOREACH(d, &h->dials, entry)
 		n += d->relayed && d->type == type &&
 		    strcmp(d->name, server) == 0;
-	return n == 0 || n < h->conns_per_ip / 8 *
-	    (type == RPC_TYPE_GRPC ? GRPC_EIGHTHS : SNAPSHOT_EIGHTHS);
+	return n == 0 || n < (type == RPC_TYPE_GRPC ? h->conns_per_ip / 3 * 2 :
+	    h->conns_per_ip / 8);
 }
 
 /* Returns NULL if every server is full.  The caller then tries another. */

@@ -1,7 +1,7 @@
 /*
  * Connections that catalogd speaks itself, Raft, snapshots and gRPC: accepted
  * or dialled here, TLS and type byte included, then handed over.  A follower
- * relays the snapshots and gRPC connections that it accepts to another server.
+ * relays those that it accepts for snapshots, gRPC and enrollment to a server.
  */
 #ifndef RPCD_HAND_H
 #define RPCD_HAND_H

@@ -465,6 +465,12 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	}
 	switch (type) {
 	case RPC_TYPE_ANYBODY:
+		/* Consul offers enrollment only on this type of connection. */
+		if (c->serve->relay != NULL) {
+			hand_over(c, s, type);
+			break;
+		}
+		/* FALLTHROUGH */
 	case RPC_TYPE_PLAIN:
 		plain_new(c);
 		break;

@@ -555,6 +555,21 @@ servers_first(const struct servers *s)
 }
 
 const struct server_id *
+servers_after(const struct servers *s, size_t failures)
+{
+	const struct entry	*e;
+	size_t			 turn = 0;
+
+	TAILQ_FOREACH(e, &s->list, entry)
+		turn += !e->excluded && !e->id.follower;
+	TAILQ_FOREACH(e, &s->list, entry)
+		if (failures > 0 && !e->excluded && e->id.follower &&
+		    turn++ == failures)
+			return &e->id;
+	return servers_first(s);
+}
+
+const struct server_id *
 servers_find(const struct servers *s, const char *name)
 {
 	struct entry	*e = entry_find(s, name);

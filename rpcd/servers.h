@@ -59,6 +59,11 @@ size_t servers_nodes(const struct servers *);	/* alive LAN members */
  * hold until the next change.
  */
 const struct server_id *servers_first(const struct servers *);
+/*
+ * Returns the server to try after that many have failed in a row.  It is
+ * servers_first(), until only the followers are untried.
+ */
+const struct server_id *servers_after(const struct servers *, size_t failures);
 const struct server_id *servers_find(const struct servers *, const char *name);
 /* The same for any datacenter.  dc is NULL for the LAN pool. */
 const struct server_id *servers_find_in(const struct servers *, const char *dc,

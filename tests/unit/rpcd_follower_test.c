@@ -21,7 +21,7 @@
 #include "tests/unit/rpcd_world.h"
 
 #define KEYRING		"Internal.KeyringOperation"
-#define CONNS_PER_IP	8
+#define CONNS_PER_IP	9
 
 struct follower {
 	struct world	*w;
@@ -332,7 +332,7 @@ END_TEST
 
 START_TEST(streams_are_spread_and_leave_room_for_raft)
 {
-	enum { EACH = CONNS_PER_IP * 3 / 4 };
+	enum { EACH = CONNS_PER_IP * 2 / 3 };
 	struct follower	f;
 	uint16_t	port[2];
 	int		listening[2], fd[4 * EACH + 1];
@@ -368,6 +368,7 @@ START_TEST(a_client_uses_a_follower_only_if_it_must)
 	tell(s, server("consul", 1, NULL));
 	servers_failed(s, "consul");
 	ck_assert_str_eq(servers_first(s)->name, "consul");
+	ck_assert_str_eq(servers_after(s, 1)->name, "follower");
 	suspect.suspect = true;
 	tell(s, suspect);
 	ck_assert_str_eq(servers_first(s)->name, "follower");
