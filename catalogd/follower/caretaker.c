@@ -190,6 +190,7 @@ stand(struct follower_core *f, const struct follower_position *heir,
 	f->role = FOLLOWER_CANDIDATE;
 	f->caretaker.deadline_ms = now + ELECTION_MIN_MS + f->timeout_ms / 4;
 	f->caretaker.n = 0;
+	f->outdated.step = OUTDATED_NONE;
 	add_peer(f, own != NULL ? own->id : heir->id, heir->address,
 	    heir->index);
 	for (size_t i = 0; i < tail->servers.n; i++) {
@@ -225,6 +226,44 @@ caretaker_review(struct follower_core *f, const struct follower_position *p,
 		c->stand_ms = 0;
 		stand(f, heir, now);
 	}
+}
+
+/* ---- a leader of an older term ---- */
+
+/*
+ * A Consul server raises its term while it leaves, and a follower inherits that
+ * term.  A leader that meets it steps down, but gains only one term with each
+ * election.  So it gets the term in a vote request that cannot win, and then
+ * TimeoutNow.
+ */
+void
+caretaker_note_outdated(struct follower_core *f, const char *address,
+    uint64_t now)
+{
+	struct outdated_leader	*o = &f->outdated;
+
+	if (f->role != FOLLOWER_FOLLOWING || f->leader[0] != '\0' ||
+	    now < o->again_ms)
+		return;
+	(void)strlcpy(o->address, address, sizeof(o->address));
+	o->step = OUTDATED_NEEDS_TERM;
+	o->again_ms = now + f->timeout_ms;
+}
+
+static const char *
+update_outdated(struct follower_core *f, struct consul_request *q)
+{
+	struct outdated_leader	*o = &f->outdated;
+	bool			 first = o->step == OUTDATED_NEEDS_TERM;
+
+	if (f->leader[0] != '\0')
+		o->step = OUTDATED_NONE;
+	if (o->step == OUTDATED_NONE || o->step == OUTDATED_CALLED)
+		return NULL;
+	follower_make_request(f, first ? CONSUL_VOTE : CONSUL_TIMEOUT_NOW, q);
+	q->transfer = true;
+	o->step = first ? OUTDATED_CALLED : OUTDATED_NONE;
+	return o->address;
 }
 
 /* ---- requests and responses ---- */
@@ -293,7 +332,9 @@ caretaker_next(struct follower_core *f, uint64_t now, struct consul_request *q,
 {
 	struct caretaker_peer	*p;
 
-	if (f->role != FOLLOWER_CANDIDATE && f->role != FOLLOWER_CARETAKER)
+	if (f->role == FOLLOWER_FOLLOWING)
+		return update_outdated(f, q);
+	if (f->role == FOLLOWER_RETIRED)
 		return NULL;
 	for (size_t i = 0; i < f->caretaker.n; i++) {
 		p = &f->caretaker.peer[i];
@@ -333,6 +374,12 @@ caretaker_response(struct follower_core *f, const char *address, uint64_t term,
 	struct caretaker_peer	*p = f->caretaker.peer;
 	struct caretaker_peer	*end = p + f->caretaker.n;
 
+	if (f->outdated.step == OUTDATED_CALLED &&
+	    strcmp(address, f->outdated.address) == 0) {
+		f->outdated.step = a != NULL && a->term == f->log.term ?
+		    OUTDATED_MAY_STAND : OUTDATED_NONE;
+		return;
+	}
 	if (term != f->log.term ||
 	    (f->role != FOLLOWER_CANDIDATE && f->role != FOLLOWER_CARETAKER))
 		return;

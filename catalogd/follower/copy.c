@@ -54,31 +54,34 @@ copy_term(const struct consul_copy *c, uint64_t index)
 	return index == c->snapshot.index ? c->snapshot.term : 0;
 }
 
-/* An invalid configuration has no servers, and so can decide nothing. */
-static void
-set_servers(struct consul_copy *c, uint64_t index, const uint8_t *p, size_t len)
+bool
+copy_servers(const struct consul_copy *c, uint64_t index, struct consul_tail *t)
 {
-	consul_servers_clear(&c->tail.servers);
-	(void)consul_servers_decode(p, len, &c->tail.servers);
-	c->tail.conf_index = index;
+	const struct log_entry	*e = copy_entry(c, index);
+	struct consul_record	 x = {
+		.index = c->snapshot.conf_index, .data = c->snapshot.conf,
+		.len = c->snapshot.conf_len
+	};
+	struct rbuf		 r;
+
+	if (e != NULL && e->type != CONSUL_CONFIGURATION)
+		return false;
+	if (e != NULL) {
+		rb_init(&r, e->p, e->len);
+		consul_record_get(&r, &x);
+	}
+	/* An invalid configuration has no servers, and so can decide nothing. */
+	consul_servers_clear(&t->servers);
+	(void)consul_servers_decode(x.data, x.len, &t->servers);
+	t->conf_index = x.index;
+	return true;
 }
 
 static void
 find_servers(struct consul_copy *c)
 {
-	struct consul_record	x;
-	struct rbuf		r;
-
-	for (size_t i = c->n; i-- > 0;) {
-		if (c->entry[i].type != CONSUL_CONFIGURATION)
-			continue;
-		rb_init(&r, c->entry[i].p, c->entry[i].len);
-		consul_record_get(&r, &x);
-		set_servers(c, x.index, x.data, x.len);
-		return;
-	}
-	set_servers(c, c->snapshot.conf_index, c->snapshot.conf,
-	    c->snapshot.conf_len);
+	for (uint64_t i = c->tail.index; !copy_servers(c, i, &c->tail); i--)
+		continue;
 }
 
 void

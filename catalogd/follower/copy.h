@@ -31,6 +31,12 @@ void copy_clear(struct consul_copy *);
 const struct log_entry *copy_entry(const struct consul_copy *, uint64_t index);
 /* Returns the term at that index, which may be the snapshot's, or else 0. */
 uint64_t copy_term(const struct consul_copy *, uint64_t index);
+/*
+ * Sets the tail's servers and conf_index to the configuration at that index, or
+ * to the snapshot's if there is no such entry.  Returns false for other entries.
+ */
+bool copy_servers(const struct consul_copy *, uint64_t index,
+    struct consul_tail *);
 
 /*
  * Stores a record in place of all entries from its index on.  The index must be

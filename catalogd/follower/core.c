@@ -84,8 +84,10 @@ static bool
 accept_leader(struct follower_core *f, const struct consul_request *q,
     uint64_t now)
 {
-	if (q->term < f->log.term)
+	if (q->term < f->log.term) {
+		caretaker_note_outdated(f, q->address, now);
 		return false;
+	}
 	if (q->term > f->log.term)
 		follower_enter_term(f, q->term);
 	f->role = FOLLOWER_FOLLOWING;
@@ -303,6 +305,33 @@ count_shared_voters(const struct follower_core *f, const struct consul_tail *t)
 	return n;
 }
 
+/* Returns true if the voters that are not shared are a majority. */
+static bool
+is_outvoted(const struct follower_core *f, const struct consul_tail *t)
+{
+	return 2 * count_shared_voters(f, t) < tail_count_voters(t);
+}
+
+/*
+ * Checks the configurations that Consul has missed.  It passes through them when
+ * it catches up, and a removed server may still have one of them.
+ */
+static bool
+was_outvoted(const struct follower_core *f, uint64_t after)
+{
+	struct consul_tail	t = { 0 };
+	bool			found = false;
+
+	for (uint64_t i = f->log.tail.index; !found && i > 0 &&
+	    i >= f->log.snapshot.index; i--) {
+		if (copy_servers(&f->log, i, &t) && t.conf_index > after)
+			found = tail_find(&t, f->id) != NULL &&
+			    is_outvoted(f, &t);
+	}
+	schema_clear(&consul_tail_schema, &t);
+	return found;
+}
+
 const char *
 follower_release_obstacle(const struct follower_core *f,
     const struct consul_tail *old, const struct follower_position *p, size_t n)
@@ -313,9 +342,9 @@ follower_release_obstacle(const struct follower_core *f,
 		return NULL;
 	if (count_shared_voters(f, tail) == 0)
 		return "no other voter has the log";
-	if (2 * count_shared_voters(f, old) < tail_count_voters(old))
-		return "most voters of Consul's old log have left, so that log "
-		    "could win an election";
+	if (is_outvoted(f, old) || was_outvoted(f, old->conf_index))
+		return "so many voters have left that an outdated log could win "
+		    "an election";
 	if (!voters_have(f, p, n, f->log.term, tail->term == f->log.term ?
 	    tail->index : 0))
 		return "another voter is down or lacks some of this server's "

@@ -62,6 +62,16 @@ struct caretaker {
 	uint64_t		 deadline_ms;	/* of this role */
 };
 
+/* A leader whose term is older than this follower's, which has no leader. */
+struct outdated_leader {
+	char		 address[CONSUL_NAME_MAX + 1];
+	enum {
+		OUTDATED_NONE, OUTDATED_NEEDS_TERM, OUTDATED_CALLED,
+		OUTDATED_MAY_STAND
+	}		 step;
+	uint64_t	 again_ms;
+};
+
 struct follower_core {
 	const char		*id, *address;	/* borrowed */
 	uint64_t		 timeout_ms;	/* Consul's heartbeat timeout */
@@ -78,6 +88,7 @@ struct follower_core {
 	uint64_t		 refuse_ms;
 	uint64_t		 ask_ms;	/* the earliest next attempt */
 	struct caretaker	 caretaker;
+	struct outdated_leader	 outdated;
 };
 
 /* Takes the log.  All times must be greater than 0. */
@@ -120,6 +131,9 @@ const char *follower_release_obstacle(const struct follower_core *,
  */
 void caretaker_review(struct follower_core *, const struct follower_position *,
     size_t n, bool adopt, uint64_t now);
+/* Has a leader of an older term elected again, if this term has no leader. */
+void caretaker_note_outdated(struct follower_core *, const char *address,
+    uint64_t now);
 /*
  * Returns the address that the next request goes to, or NULL if none is due.
  * The request borrows from the core and from `room`.

@@ -169,7 +169,7 @@ may_fence(const struct votes *all, const struct view *v,
 		return false;
 	for (p = v->peers; p < v->peers + v->n; p++)
 		if (p->kind == TAKEOVER_STANDBY && p->vote.follower &&
-		    !p->vote.spent && !p->vote.ready) {
+		    !p->vote.fenced && !p->vote.ready) {
 			d->subject = p->address;
 			return false;
 		}

@@ -48,7 +48,7 @@ struct search {
 	struct world	*seen;		/* This is also the queue. */
 	uint32_t	*slot;
 	size_t		 n, size;
-	size_t		 by_majority, by_half;
+	size_t		 takeovers;
 };
 
 static char ids[HOSTS][2] = { "a", "b", "c", "d", "e" };
@@ -313,10 +313,10 @@ describe(struct reports *r, unsigned host, const struct log *l)
 			.voter = (VOTERS(last(l)) & BIT(i)) != 0
 		};
 	*p = (struct takeover_peer){
-		.address = addresses[host], .examined = true, .tail = t,
-		.vote = { .id = ids[host], .tail = t, .fenced = true }
+		.address = addresses[host], .gone = true,
+		.vote = { .id = ids[host], .tail = t, .follower = true,
+		    .ready = true, .fenced = true }
 	};
-	p->tail.conf_index = 0;
 }
 
 /*
@@ -352,7 +352,7 @@ replace(struct search *s, struct world w, struct reports *r, unsigned set,
 		violated(&w, "there are two founders");
 	if (!share(&w.log[best], &w.committed, w.committed.n))
 		violated(&w, "the founder lacks a committed entry");
-	*(2 * d.votes > d.voters ? &s->by_majority : &s->by_half) += 1;
+	s->takeovers++;
 	w.taken_over = true;
 	w.imported = w.log[best];
 	w.entries_left = ENTRIES_AFTER;
@@ -404,11 +404,10 @@ explore(unsigned hosts, unsigned members, unsigned voters, unsigned entries)
 		run_consul(&s, &w, BIT(hosts) - 1);
 		run_disco(&s, &w);
 	}
-	printf("# %u hosts, %u members, %u voters: %zu states, %zu takeovers by "
-	    "a majority, %zu by half\n", hosts, members, voters, s.n,
-	    s.by_majority, s.by_half);
+	printf("# %u hosts, %u members, %u voters: %zu states, %zu takeovers\n",
+	    hosts, members, voters, s.n, s.takeovers);
 	fflush(stdout);
-	ck_assert(s.by_majority > 0 && s.by_half > 0);
+	ck_assert(s.takeovers > 0);
 	free(s.seen);
 	free(s.slot);
 }
@@ -524,52 +523,78 @@ END_TEST
 
 /* ---- single rules ---- */
 
-/* Makes "a" a fenced standby, and "b" the other voter, with a longer log. */
+/* Makes "a" and "b" followers that are ready, and "c" a Consul server. */
 static void
-two_voters(struct reports *r)
+three_voters(struct reports *r)
 {
-	struct log	l = { 1, { ENTRY(1, 3, 3), ENTRY(1, 3, 3) } };
+	struct log	l = { 1, { ENTRY(1, 7, 7) } };
 
-	describe(r, 0, &l);
-	l.n = 2;
-	describe(r, 1, &l);
-	r->peer[1].kind = TAKEOVER_CONSUL;
+	for (unsigned i = 0; i < 3; i++) {
+		describe(r, i, &l);
+		r->peer[i].vote.fenced = false;
+		r->peer[i].kind = i < 2 ? TAKEOVER_STANDBY : TAKEOVER_CONSUL;
+	}
 }
 
 static struct takeover_decision
 decide_a(const struct reports *r)
 {
-	return takeover_decide(&r->peer[0].vote, &r->peer[1], 1);
+	return takeover_decide(&r->peer[0].vote, &r->peer[1], 2);
 }
 
 #define WAITS(r, why) \
 	ck_assert(decide_a(r).action == TAKEOVER_WAIT && decide_a(r).wait == (why))
 
-START_TEST(half_needs_a_full_report)
+START_TEST(followers_wait_until_consul_has_gone)
 {
 	struct reports	r;
 
-	two_voters(&r);
-	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FOUND);
-	r.peer[1].leader = addresses[0];
-	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FOUND);
-	r.peer[1].leader = addresses[1];
+	three_voters(&r);
+	WAITS(&r, WAIT_CONSUL_REMAINS);
+	r.peer[2].leader = addresses[2];
 	WAITS(&r, WAIT_CONSUL_LEADS);
-	r.peer[1].leader = addresses[2];
-	WAITS(&r, WAIT_HALF_LEADER);
+	r.peer[2].kind = TAKEOVER_SILENT;
+	r.peer[2].gone = false;
+	WAITS(&r, WAIT_CONSUL_REMAINS);
+	ck_assert(!decide_a(&r).consul_gone);
+	r.peer[2].gone = true;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FENCE);
 
-	two_voters(&r);
-	r.peer[1].examined = false;
-	WAITS(&r, WAIT_RESPONSES);
-	two_voters(&r);
-	r.peer[1].tail.servers.n = 0;
-	WAITS(&r, WAIT_HALF_UNKNOWN);
-	two_voters(&r);
-	r.servers[1][0].voter = false;
-	WAITS(&r, WAIT_HALF_DIFFERS);
-	two_voters(&r);
-	r.peer[1].kind = TAKEOVER_DISCO;
-	WAITS(&r, WAIT_HALF_SILENT);
+	r.peer[1].vote.ready = false;
+	WAITS(&r, WAIT_NOT_READY);
+	r.peer[1].vote.follower = false;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FENCE);
+	r.peer[0].vote.ready = false;
+	WAITS(&r, WAIT_NOT_READY);
+	ck_assert(decide_a(&r).consul_gone);
+}
+END_TEST
+
+START_TEST(half_of_the_votes_or_an_empty_log_is_too_little)
+{
+	struct reports	r;
+
+	three_voters(&r);
+	r.peer[2].kind = TAKEOVER_SILENT;
+	r.peer[1].vote.tail = (struct consul_tail){ 0 };
+	WAITS(&r, WAIT_VOTES);
+
+	three_voters(&r);
+	r.peer[1].kind = r.peer[2].kind = TAKEOVER_SILENT;
+	r.servers[0][2].voter = false;
+	WAITS(&r, WAIT_VOTES);
+}
+END_TEST
+
+START_TEST(a_fenced_follower_is_not_left_alone)
+{
+	struct reports	r;
+
+	three_voters(&r);
+	r.peer[2].leader = addresses[2];
+	r.peer[0].vote.ready = false;
+	r.peer[1].vote.fenced = true;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FENCE);
 }
 END_TEST
 
@@ -577,17 +602,44 @@ START_TEST(spent_vote_only_joins)
 {
 	struct reports	r;
 
-	two_voters(&r);
+	three_voters(&r);
 	r.peer[0].vote.spent = true;
 	WAITS(&r, WAIT_SPENT);
 	r.peer[1].kind = TAKEOVER_DISCO;
 	r.peer[1].leader = addresses[1];
 	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_JOIN);
 
-	two_voters(&r);
-	r.peer[1].kind = TAKEOVER_STANDBY;
+	three_voters(&r);
 	r.peer[1].vote.spent = true;
-	WAITS(&r, WAIT_HALF_SILENT);
+	WAITS(&r, WAIT_VOTES);
+}
+END_TEST
+
+/* Version 0.7 must not vote with Consul's files while a follower has the log. */
+START_TEST(fence_keeps_the_state_of_a_follower)
+{
+	struct takeover_vote	 in = { .follower = true }, out;
+	char			 dir[] = "/tmp/disco-fence.XXXXXX", err[128];
+	char			*path, *text;
+
+	ck_assert_ptr_nonnull(mkdtemp(dir));
+	path = fence_path(dir);
+	for (unsigned step = 0; step < 3; step++) {
+		in.fenced = step > 0;
+		in.spent = step > 1;
+		text = fence_text(&in);
+		memset(&out, 0, sizeof(out));
+		ck_assert_int_eq(file_write_atomic(path, text, strlen(text),
+		    0600), 0);
+		ck_assert_int_eq(fence_read(path, &out, err, sizeof(err)), 0);
+		ck_assert(out.fenced == in.fenced && out.spent == in.spent);
+		ck_assert(out.follower == !in.spent);
+		ck_assert((strstr(text, "Following") == NULL) == in.spent);
+		schema_clear(&takeover_vote_schema, &out);
+		free(text);
+	}
+	unit_dir_remove(dir);
+	free(path);
 }
 END_TEST
 
@@ -620,6 +672,9 @@ UNIT_MAIN("common_takeover",
     four_servers_lose_nothing,
     five_servers_lose_nothing,
     any_views_in_any_order_give_one_founder,
-    half_needs_a_full_report,
+    followers_wait_until_consul_has_gone,
+    half_of_the_votes_or_an_empty_log_is_too_little,
+    a_fenced_follower_is_not_left_alone,
+    fence_keeps_the_state_of_a_follower,
     spent_vote_only_joins,
     fence_keeps_the_vote)
