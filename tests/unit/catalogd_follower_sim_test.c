@@ -426,6 +426,15 @@ replace(unsigned i)
 	restart(i);
 }
 
+/* The rule cannot judge a configuration that a snapshot has hidden. */
+static bool
+hides_configuration(const struct host *h)
+{
+	unsigned	last = conf_index(&h->copy, h->copy.snapshot);
+
+	return last > 0 && conf_index(&h->copy, last - 1) > h->files.n;
+}
+
 static void
 put_back(unsigned i)
 {
@@ -436,7 +445,7 @@ put_back(unsigned i)
 	size_t				 n = canvass(i, peers, p);
 
 	load_copy(&h->files, &old);
-	if (!h->vote.fenced &&
+	if (!h->vote.fenced && !hides_configuration(h) &&
 	    follower_release_obstacle(&h->core, &old.tail, p, n) == NULL) {
 		h->follows = h->vote.follower = false;
 		totals.put_back++;
