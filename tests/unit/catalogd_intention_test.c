@@ -543,7 +543,43 @@ START_TEST(a_deny_covers_other_names_and_an_allow_does_not)
 }
 END_TEST
 
+/* The API refuses these fields, but Consul's data can have them. */
+static void
+allow_source(struct config_entry *e, const char *name, const char *msgpack)
+{
+	struct entry_source *s = VEC_ADD(&e->sources);
+
+	str_set(&s->name, name);
+	str_set(&s->action, "allow");
+	s->unknown.p = (uint8_t *)xstrdup(msgpack);
+	s->unknown.n = strlen(msgpack);
+}
+
+START_TEST(a_source_in_another_namespace_or_partition_allows_nothing)
+{
+	struct config_entry	e = { 0 };
+	struct fixture		f;
+	struct wbuf		w;
+
+	setup(&f);
+	str_set(&e.kind, KIND_INTENTIONS);
+	str_set(&e.name, "db");
+	allow_source(&e, "web", "\201\251Namespace\244shop");
+	allow_source(&e, "pay", "\201\251Partition\244shop");
+	allow_source(&e, "api", "\201\251Namespace\247default");
+	wb_init(&w, 0);
+	store_entry_config(&w, CONFIG_OP_COPY, &e);
+	schema_clear(&config_entry_schema, &e);
+	apply(&f, &w);
+	ck_assert_int_eq(decided(f.s, "web", "db"), NO_RULE);
+	ck_assert_int_eq(decided(f.s, "pay", "db"), NO_RULE);
+	ck_assert_int_eq(decided(f.s, "api", "db"), ALLOW);
+	teardown(&f);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_intention", random_writes_agree_with_the_oracle,
+    a_source_in_another_namespace_or_partition_allows_nothing,
     a_deny_covers_other_names_and_an_allow_does_not,
     consul_1_8_is_not_told_to_allow_more,
     only_an_import_applies_the_intentions_of_a_transaction,

@@ -624,6 +624,35 @@ START_TEST(an_inherited_check_can_change_its_definition)
 }
 END_TEST
 
+/* Two proxies of other programs do not conflict with each other. */
+START_TEST(an_inherited_conflict_names_the_rival_that_matters)
+{
+	strict = servers_are_down = false;
+	begin();
+	accepted(STORED, "ads", PROXY(22001, FRONT(8080) EXTERNAL));
+	accepted(STORED, "web", WEB);
+	accepted(STORED, "shop", PROXY(22002, FRONT(8080) EXTERNAL));
+	ports_loaded(a->ports);
+	ck_assert_msg(strstr(conflicts(), "ads shares with web;") != NULL &&
+	    strstr(conflicts(), "shop shares with web;") != NULL, "%s",
+	    conflicts());
+	end();
+}
+END_TEST
+
+START_TEST(a_shared_port_counts_for_its_oldest_user)
+{
+	begin_empty(false);
+	accepted("web", "web", PLAIN(21000));
+	accepted("ads", "ads", PLAIN(21000));
+	accepted("db", "db", PLAIN(21000));
+	ck_assert_str_eq(ports_first_owner(a->ports, 21000), "web");
+	drop("web");
+	ck_assert_str_eq(ports_first_owner(a->ports, 21000), "ads");
+	end();
+}
+END_TEST
+
 START_TEST(a_check_of_a_host_name_is_inherited)
 {
 	inherit_beside_web(BY_NAME(8080));
@@ -923,6 +952,8 @@ UNIT_MAIN("catalogd_ports", the_api_refuses_only_what_the_rules_forbid,
     a_network_upstream_needs_permission_only_if_strict,
     what_is_inherited_stays_until_it_is_deregistered,
     an_inherited_check_can_change_its_definition,
+    an_inherited_conflict_names_the_rival_that_matters,
+    a_shared_port_counts_for_its_oldest_user,
     a_check_of_a_host_name_is_inherited,
     what_version_0_6_has_closed_stays_closed_if_it_conflicts,
     an_outdated_record_gives_another_token_no_trust,

@@ -65,6 +65,7 @@ START_TEST(stored_data_is_charged_beyond_the_limit)
 	ck_assert_uint_eq(budget_used(b), 500);
 	ck_assert(!budget_admits(b, "new", 1));
 	ck_assert(!budget_admits(b, "new", UINT64_MAX));
+	ck_assert(budget_admits(b, "old", 0));
 	budget_release(b, "old", 500);
 	ck_assert_ptr_null(budget_largest(b, NULL));
 	budget_free(b);

@@ -456,6 +456,21 @@ START_TEST(aliases_outside_are_part_of_the_answer)
 }
 END_TEST
 
+START_TEST(a_node_gives_its_cname_only_when_asked_for_an_address)
+{
+	struct world	w;
+
+	setup(&w, false);
+	host(&w, "a.example");
+	ck_assert_int_eq(ask(&w, "n.node.consul", DNS_T_A), ANSWER_SEND);
+	ck_assert_uint_eq(records(&w, DNS_T_CNAME), 1);
+	ck_assert_int_eq(ask(&w, "n.node.consul", DNS_T_CNAME), ANSWER_SEND);
+	ck_assert_uint_eq(dns_get16(w.out + 2) & DNS_RCODE, DNS_NOERROR);
+	ck_assert_uint_eq(dns_get16(w.out + 6), 0);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(without_recursors_the_name_alone_is_the_answer)
 {
 	struct world	w;
@@ -580,6 +595,7 @@ UNIT_MAIN("dnsd_answer",
     a_name_above_others_is_not_denied,
     a_name_outside_is_waited_for_and_its_ttl_runs,
     aliases_outside_are_part_of_the_answer,
+    a_node_gives_its_cname_only_when_asked_for_an_address,
     without_recursors_the_name_alone_is_the_answer,
     what_a_recursor_does_not_know_is_no_view,
     what_no_server_has_said_is_marked_where_there_is_room)
