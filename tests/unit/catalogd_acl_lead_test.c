@@ -79,6 +79,32 @@ START_TEST(makes_what_has_to_be_there)
 }
 END_TEST
 
+START_TEST(keeps_imported_builtin_policies)
+{
+	struct acl_policy p[] = {
+		{ .id = S(ACL_POLICY_MANAGEMENT), .name = S("global-management"),
+		    .rules = S("acl = \"write\"\nmesh = \"write\"") },
+		{ .id = S(ACL_POLICY_READ_ONLY),
+		    .name = S("builtin/global-read-only"),
+		    .rules = S("acl = \"read\"\npeering = \"read\"") }
+	};
+	struct acl_policies_set e = { .policies = { p, NELEM(p), true } };
+	struct world w;
+	struct wbuf b;
+
+	start(&w);
+	wb_init(&b, 0);
+	store_entry_acl(&b, ENTRY_ACL_POLICIES, &acl_policies_set_schema, &e);
+	server_propose(w.srv, &b);
+	wb_free(&b);
+	world_run(&w, 2 * SOON_MS);
+	for (size_t i = 0; i < NELEM(p); i++)
+		ck_assert_str_eq(store_acl_policy(w.srv->store, p[i].id)->rules,
+		    p[i].rules);
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(deletes_tokens_that_have_expired)
 {
 	struct acl_token t = { .accessor = S(A1), .secret = S("x") };
@@ -389,6 +415,7 @@ START_TEST(answers_what_somebody_may_do)
 END_TEST
 
 UNIT_MAIN("catalogd_acl_lead", makes_what_has_to_be_there,
+    keeps_imported_builtin_policies,
     deletes_tokens_that_have_expired, gives_legacy_tokens_an_accessor,
     writes_nothing_while_access_control_is_off,
     an_update_does_not_undo_a_deletion,

@@ -105,10 +105,13 @@ propose_token(struct acl_lead *l, struct acl_token *t, const char *author)
 	propose(l, ENTRY_ACL_TOKENS, &acl_tokens_set_schema, &e, author);
 }
 
+/*
+ * An imported policy keeps its rules.  Consul's servers in other datacenters
+ * stop replicating policies if the rules of a built-in one change.
+ */
 static void
 make_policy(struct acl_lead *l, const struct builtin_policy *b)
 {
-	const struct acl_policy	*was;
 	struct acl_policy	 p = {
 		.id = (char *)(uintptr_t)b->id,
 		.name = (char *)(uintptr_t)b->name,
@@ -117,13 +120,8 @@ make_policy(struct acl_lead *l, const struct builtin_policy *b)
 	};
 	struct acl_policies_set	 e = { .policies = { &p, 1, true } };
 
-	was = store_acl_policy(l->srv->store, b->id);
-	if (was != NULL && strcmp(str_or(was->rules, ""), p.rules) == 0)
+	if (store_acl_policy(l->srv->store, b->id) != NULL)
 		return;
-	if (was != NULL) {
-		p.name = was->name;
-		p.description = was->description;
-	}
 	acl_policy_hash(&p);
 	propose(l, ENTRY_ACL_POLICIES, &acl_policies_set_schema, &e, BY_LEADER);
 	free(p.hash.p);
