@@ -24,12 +24,14 @@ SCHEMA_DECLARE(redirect, REDIRECT)
 /* Returns NULL if the settings are valid, or a reason that the caller frees. */
 char *redirect_fault(const struct redirect *);
 /*
- * Writes the input of iptables-restore for valid settings.  It has the rules of
- * other programs from saved, which is the output of "iptables-save -t nat".
- * Without settings, it has all the saved rules.  Pure.
+ * Writes the input of "iptables-restore --noflush" for valid settings.  It
+ * replaces the redirection in saved, which is the output of "iptables-save -t
+ * nat", and leaves all other rules alone.  Pure.
  */
 void redirect_rules(const struct redirect *, bool ipv6, const char *saved,
     struct wbuf *);
+/* Writes the input that reverts applied, the result of redirect_rules(). */
+void redirect_undo(const char *applied, const char *saved, struct wbuf *);
 
 /*
  * Enters the namespace, unless its path is empty, and replaces the rules there.

@@ -1,6 +1,7 @@
 /*
  * Installs the rules that redirect traffic; see redirect.h.  iptables-restore
- * replaces a whole table at once, or changes nothing.
+ * makes all changes to a table at once, or none.  It must not flush the table,
+ * because iptables-save omits the rules that were added with nft.
  */
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -20,6 +21,9 @@
 #define OUTPUT_MAX	(16U << 20)
 #define NOT_EXECUTED	127
 
+static const char *const save_options[2] = { "--table=nat" };
+static const char *const restore_options[2] = { "--wait", "--noflush" };
+
 /* Returns a file in memory that holds the text, and is open at its start. */
 static int
 memory_file(const char *text)
@@ -34,7 +38,7 @@ memory_file(const char *text)
 
 /* The caller's PATH may lack the directories of an administrator's programs. */
 __attribute__((noreturn)) static void
-execute(const char *program, const char *option, int in, int out)
+execute(const char *program, const char *const option[2], int in, int out)
 {
 	char *path;
 
@@ -42,7 +46,7 @@ execute(const char *program, const char *option, int in, int out)
 	    str_or(getenv("PATH"), "/usr/bin"));
 	if (dup2(in, STDIN_FILENO) != -1 && dup2(out, STDOUT_FILENO) != -1 &&
 	    dup2(out, STDERR_FILENO) != -1 && setenv("PATH", path, 1) == 0)
-		execlp(program, program, option, (char *)NULL);
+		execlp(program, program, option[0], option[1], (char *)NULL);
 	_exit(NOT_EXECUTED);
 }
 
@@ -51,7 +55,8 @@ execute(const char *program, const char *option, int in, int out)
  * printed.  The caller frees both.
  */
 static char *
-run(const char *program, const char *option, const char *input, char **output)
+run(const char *program, const char *const option[2], const char *input,
+    char **output)
 {
 	const int	 in = memory_file(input), out = memory_file("");
 	const pid_t	 pid = fork();
@@ -78,18 +83,45 @@ run(const char *program, const char *option, const char *input, char **output)
 	return why;
 }
 
+/* Returns the input for one address family.  The caller frees it. */
 static char *
-restore(const struct redirect *r, bool ipv6, const char *saved)
+rules_for(const struct redirect *r, bool ipv6, const char *saved)
 {
-	struct wbuf	 w;
-	char		*rules, *why;
+	struct wbuf w;
 
 	wb_init(&w, 0);
 	redirect_rules(r, ipv6, saved, &w);
+	return wb_detach_str(&w);
+}
+
+static void
+undo_ipv4(const char *applied, const char *saved)
+{
+	struct wbuf	 w;
+	char		*rules;
+
+	wb_init(&w, 0);
+	redirect_undo(applied, saved, &w);
 	rules = wb_detach_str(&w);
-	why = run(ipv6 ? "ip6tables-restore" : "iptables-restore", "--wait",
-	    rules, NULL);
+	free(run("iptables-restore", restore_options, rules, NULL));
 	free(rules);
+}
+
+/* saved6 is NULL without IPv6.  Returns NULL or a reason. */
+static char *
+restore(const struct redirect *r, const char *saved4, const char *saved6)
+{
+	char	*rules4 = rules_for(r, false, saved4), *rules6;
+	char	*why = run("iptables-restore", restore_options, rules4, NULL);
+
+	if (why == NULL && saved6 != NULL) {
+		rules6 = rules_for(r, true, saved6);
+		why = run("ip6tables-restore", restore_options, rules6, NULL);
+		if (why != NULL)
+			undo_ipv4(rules4, saved4);
+		free(rules6);
+	}
+	free(rules4);
 	return why;
 }
 
@@ -117,13 +149,11 @@ redirect_apply(const struct redirect *r, const char *netns)
 	if (why == NULL && !str_empty(netns))
 		why = enter(netns);
 	if (why == NULL)
-		why = run("iptables-save", "--table=nat", "", &saved4);
+		why = run("iptables-save", save_options, "", &saved4);
 	if (why == NULL && has_ipv6)
-		why = run("ip6tables-save", "--table=nat", "", &saved6);
+		why = run("ip6tables-save", save_options, "", &saved6);
 	if (why == NULL)
-		why = restore(r, false, saved4);
-	if (why == NULL && has_ipv6 && (why = restore(r, true, saved6)) != NULL)
-		free(restore(NULL, false, saved4));
+		why = restore(r, saved4, saved6);
 	free(saved4);
 	free(saved6);
 	return why;

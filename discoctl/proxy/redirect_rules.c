@@ -166,16 +166,66 @@ write_outbound(const struct redirect *r, struct wbuf *out)
 	    SIDECAR_OUTBOUND_PORT);
 }
 
-/* Copies the lines that declare a chain or add a rule. */
+/* Returns true if the n bytes at name are a chain of ours or of Consul's. */
+static bool
+is_our_chain(const char *name, size_t n)
+{
+	static const char *const chains[] = {
+		INBOUND, OUTBOUND, DNS, CHAIN_PREFIX "PROXY_IN_REDIRECT",
+		CHAIN_PREFIX "PROXY_REDIRECT"
+	};
+
+	for (size_t i = 0; i < NELEM(chains); i++)
+		if (strlen(chains[i]) == n && memcmp(chains[i], name, n) == 0)
+			return true;
+	return false;
+}
+
+enum line_kind { LINE_OTHER, LINE_CHAIN, LINE_RULE, LINE_JUMP };
+
+/* Recognizes our chains, their rules, and the jumps to them. */
+static enum line_kind
+classify(const char *line, size_t n)
+{
+	const char *last = memrchr(line, ' ', n);
+
+	if (*line == ':' && is_our_chain(line + 1, strcspn(line + 1, " \n")))
+		return LINE_CHAIN;
+	if (strncmp(line, "-A ", 3) != 0)
+		return LINE_OTHER;
+	if (is_our_chain(line + 3, strcspn(line + 3, " \n")))
+		return LINE_RULE;
+	if ((strncmp(line, "-A PREROUTING ", 14) == 0 ||
+	    strncmp(line, "-A OUTPUT ", 10) == 0) &&
+	    strncmp(last - 3, " -j", 3) == 0 &&
+	    is_our_chain(last + 1, n - (size_t)(last + 1 - line)))
+		return LINE_JUMP;
+	return LINE_OTHER;
+}
+
+/* Removes our rules that the text has.  Declaring a chain empties it. */
 static void
-copy_saved(const char *saved, bool with_ours, struct wbuf *out)
+remove_ours(const char *text, struct wbuf *out)
 {
 	size_t n;
 
-	for (const char *p = saved; *p != '\0'; p += n + (p[n] == '\n')) {
+	for (const char *p = text; *p != '\0'; p += n + (p[n] == '\n')) {
 		n = strcspn(p, "\n");
-		if ((*p == ':' || *p == '-') && (with_ours ||
-		    memmem(p, n, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == NULL))
+		if (classify(p, n) == LINE_CHAIN)
+			wb_printf(out, "%.*s\n", (int)n, p);
+		else if (classify(p, n) == LINE_JUMP)
+			wb_printf(out, "-D%.*s\n", (int)n - 2, p + 2);
+	}
+}
+
+static void
+copy_ours(const char *text, struct wbuf *out)
+{
+	size_t n;
+
+	for (const char *p = text; *p != '\0'; p += n + (p[n] == '\n')) {
+		n = strcspn(p, "\n");
+		if (classify(p, n) != LINE_OTHER)
 			wb_printf(out, "%.*s\n", (int)n, p);
 	}
 }
@@ -189,12 +239,20 @@ redirect_rules(const struct redirect *r, bool ipv6, const char *saved,
     struct wbuf *out)
 {
 	wb_str(out, "*nat\n");
-	copy_saved(saved, r == NULL, out);
-	if (r != NULL)
-		write_inbound(r, out);
-	if (r != NULL && !ipv6) {
+	remove_ours(saved, out);
+	write_inbound(r, out);
+	if (!ipv6) {
 		write_dns(r, out);
 		write_outbound(r, out);
 	}
+	wb_str(out, "COMMIT\n");
+}
+
+void
+redirect_undo(const char *applied, const char *saved, struct wbuf *out)
+{
+	wb_str(out, "*nat\n");
+	remove_ours(applied, out);
+	copy_ours(saved, out);
 	wb_str(out, "COMMIT\n");
 }

@@ -1,6 +1,6 @@
 /*
  * Any JSON as the settings of consul-cni.  If they are valid, no value adds a
- * line or an option to the rules, and the rules replace themselves.
+ * line or an option to the rules, and a second run adds the same rules.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,8 @@ check_rules(const struct redirect *r)
 	char *once = rules_after(r, ""), *twice = rules_after(r, once);
 	char *rest = once, *line, *jump;
 
-	if (strcmp(once, twice) != 0)
+	if (strstr(twice, strchr(once, '\n')) == NULL ||
+	    strstr(twice, "\n-D PREROUTING ") == NULL)
 		abort();
 	while ((line = strsep(&rest, "\n")) != NULL)
 		if (*line == '-' && ((jump = strstr(line, " -j ")) == NULL ||
