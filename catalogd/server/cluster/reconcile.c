@@ -578,6 +578,9 @@ walk_finds(struct stranger_walk *w, const char *name)
  * now.  That alone is no reason to remove the node: peers do not pass on the
  * dead, so a gossipd that was restarted has not heard of one that failed, or is
  * cut off.  It counts as failed, and is removed when Serf would have done it.
+ *
+ * This server's former name gets no row.  The registration of the new name
+ * removes that node, and marking it as failed would then create it again.
  */
 static bool
 add_stranger(const struct node *n, void *arg)
@@ -588,7 +591,9 @@ add_stranger(const struct node *n, void *arg)
 
 	if (walk_finds(w, str_or(n->node, "")) ||
 	    store_check(srv->store, n->node, SERF_HEALTH) == NULL ||
-	    strcasecmp(n->node, str_or(srv->agent.node_name, "")) == 0)
+	    strcasecmp(n->node, str_or(srv->agent.node_name, "")) == 0 ||
+	    (!str_empty(n->id) &&
+	    strcasecmp(n->id, str_or(srv->agent.node_id, "")) == 0))
 		return true;
 	row = xcalloc(1, sizeof(*row));
 	str_set(&row->m.name, n->node);
