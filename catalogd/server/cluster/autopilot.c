@@ -42,6 +42,8 @@
 
 #define ROUND_MS 1000
 #define BOOT_ROUND_MS 250
+#define FOUNDING_MS 60000	/* see is_founding() */
+#define TOLERANT_VOTERS 3	/* the fewest that survive a failure */
 #define ASK_LIMIT_MS 2000
 #define ASK_AGAIN_MS 2000
 #define ASK_MEMBER_MS 10000	/* a member that does not answer */
@@ -691,6 +693,29 @@ membership_is_read_replica(const struct server *srv,
 	    (!s->voter || role_of(srv, s) == ROLE_REPLICA);
 }
 
+/* Returns true if this server has just created the cluster from a state. */
+static bool
+is_founding(const struct server *srv)
+{
+	return srv->imported &&
+	    ev_now(srv->ev) - srv->membership->first_led_ms < FOUNDING_MS;
+}
+
+/*
+ * Returns true if servers get their votes as soon as they have caught up.  Until
+ * then, new writes may be only on the disk of the cluster's founder.
+ */
+static bool
+promotes_at_once(const struct server *srv, const struct replica_server *s,
+    size_t n)
+{
+	size_t voters = 0;
+
+	for (size_t i = 0; i < n; i++)
+		voters += s[i].voter;
+	return is_founding(srv) || (srv->imported && voters < TOLERANT_VOTERS);
+}
+
 static struct suffrage_peer
 describe_peer(const struct server *srv, const struct replica_server *s)
 {
@@ -748,10 +773,12 @@ autopilot(struct server *srv, struct replica_server *s, size_t n)
 	struct suffrage_step next;
 	struct replica_server *who;
 	const struct member *m;
+	bool at_once = promotes_at_once(srv, s, n);
 
 	for (size_t i = 0; i < n; i++) {
 		judge(srv, &s[i]);
 		peers[i] = describe_peer(srv, &s[i]);
+		peers[i].settled |= at_once && peers[i].healthy && !s[i].voter;
 	}
 	next = suffrage_next(peers, n, &policy);
 	who = &s[next.peer];
@@ -848,6 +875,8 @@ on_round(void *arg)
 		return;
 	replica_stats(srv->replica, &st);
 	if (server_established(srv)) {
+		if (srv->membership->leader_term == 0)
+			srv->membership->first_led_ms = ev_now(srv->ev);
 		if (srv->membership->leader_term != st.term) {
 			srv->membership->leader_term = st.term;
 			srv->membership->leader_ms = ev_now(srv->ev);
@@ -858,7 +887,8 @@ on_round(void *arg)
 		autopilot_seed(srv);
 		if (srv->members_known)
 			leader_round(srv);
-		ev_timer_set(srv->membership->timer, ROUND_MS);
+		ev_timer_set(srv->membership->timer,
+		    is_founding(srv) ? BOOT_ROUND_MS : ROUND_MS);
 	} else if (st.servers == 0 && srv->agent.bootstrap_expect > 0 &&
 	    !srv->agent.bootstrap) {
 		if (srv->members_known)

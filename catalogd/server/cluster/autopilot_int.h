@@ -79,6 +79,7 @@ struct membership {
 	/* the last term in which this server was the leader, and its start */
 	uint64_t		 leader_term, leader_ms;
 	uint64_t		 leader_commit;	/* commit index at that start */
+	uint64_t		 first_led_ms;	/* start of its first term */
 	bool			 leave_confirmed;
 };
 
