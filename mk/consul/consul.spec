@@ -7,6 +7,8 @@
 %global _binary_payload w6.gzdio
 
 Name: consul
+# Consul's packages have no epoch, so "dnf upgrade" never prefers one of them.
+Epoch: 1
 Version: %{consul_version}
 Release: %{consul_revision}
 Summary: disco service discovery, in place of Consul
