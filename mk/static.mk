@@ -15,7 +15,8 @@ ARCHIVES = $(call archives,raft curl unbound event hogweed nettle gmp tasn1 idn2
 	   yaml bsd md)
 STATIC_LDFLAGS_amd64 = -static-pie -Wl,-z,pack-relative-relocs
 STATIC_LDFLAGS_arm64 = -static-pie
-STATIC_LDFLAGS_armhf = -static
+# The default is 4 kB, but a 64-bit kernel can have pages of 16 or 64 kB.
+STATIC_LDFLAGS_armhf = -static -Wl,-z,max-page-size=65536
 
 # The objects of the ordinary build serve for this machine's architecture.  Those
 # for armhf never do, because the static file has a larger time_t.
