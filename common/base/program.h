@@ -17,5 +17,11 @@ const char *program_libraries(void);
  * The caller frees it, and must pass the program's name as argv[0].
  */
 char *program_path(const char *dir, const char *name);
+/*
+ * Lets every user execute what program_path() returns, whatever the mode of the
+ * static file.  Root calls it before it changes its user.  It may keep a copy of
+ * the file in memory.  Returns 0, or -1 with errno set.
+ */
+int program_share(void);
 
 #endif

@@ -31,6 +31,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
 #include "common/privsep/condition.h"
@@ -350,6 +351,8 @@ drop_privileges(struct child *c)
 	if (!str_empty(c->setup.chroot))
 		p.chroot_dir = c->setup.chroot;
 	p.optional = !c->setup.sandbox;
+	if (role->exec && p.user != NULL && program_share() == -1)
+		log_warn("cannot copy the program file for the user %s", p.user);
 	if (sandbox_privs(&p, err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	/* Its directory was named as it would be inside. */
