@@ -27,6 +27,7 @@
 #include "discod/lifecycle.h"
 #include "discod/listen.h"
 #include "discod/logfile.h"
+#include "discod/peers_json.h"
 #include "discod/programs.h"
 #include "discod/provision/advertise.h"
 #include "discod/provision/auto_config.h"
@@ -53,6 +54,7 @@ undo(struct parent *p)
 {
 	consul_guard_end(p);
 	control_note_failure(p);
+	peers_json_finish(p);
 	listen_close(p);
 	dirs_remove(p);
 	control_finish(p);
@@ -285,9 +287,11 @@ main(int argc, char **argv)
 	p.join_pending = p.log_pending || p.cfg.gossip.start_join.n > 0 ||
 	    p.cfg.gossip.start_join_wan.n > 0;
 	consul_guard_begin(&p);
+	peers_json_offer(&p);
 	kids_start(&p);
 	ev_run(p.ev);
 
+	peers_json_finish(&p);
 	secure_finish_worker(&p);
 	founding_abort(&p);
 	consul_guard_end(&p);

@@ -23,6 +23,7 @@
 #include "discod/lifecycle.h"
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
+#include "discod/peers_json.h"
 #include "discod/procstat.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
@@ -373,8 +374,10 @@ on_ready(struct kid *k)
 {
 	if (k->proc == PROC_DNSD && k->parent->dns_log > 0)
 		send_dns_log(k);
-	if (k->proc == PROC_CATALOGD)
+	if (k->proc == PROC_CATALOGD) {
+		peers_json_finish(k->parent);
 		takeover_catalogd_ready(k->parent);
+	}
 	suite_check_ready(k->parent);
 }
 

@@ -14,7 +14,7 @@
  *	self_check.c	those that discod finds itself
  *	next_start.c	the trial of the next start
  *	takeover.c	the vote of a server that has replaced one of Consul's
- *	standby.c, save.c, programs.c, host_files.c
+ *	peers_json.c, standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
  *	start.c		detaching, and failures during startup
@@ -136,6 +136,9 @@ struct parent {
 	bool			 log_pending;	/* catalogd must not create a
 						   Raft log before gossipd has
 						   looked for other servers */
+
+	/* peers_json.c */
+	bool			 peers_offered;	/* catalogd has a copy */
 
 	/* upgrade.c */
 	bool			 preparing;	/* only catalogd runs */

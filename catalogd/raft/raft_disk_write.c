@@ -22,6 +22,7 @@
 
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/snapshot/raft_dir.h"
 
 #define SEGMENT_FULL	(4u << 20)
 /*
@@ -160,6 +161,17 @@ remove_segments_after(struct log_files *f, uint64_t index)
 	return 0;
 }
 
+/* discod compares the time of this file with that of a peers.json. */
+static void
+mark_beginning(const struct log_files *f)
+{
+	int	fd = openat(f->dirfd, REPLICA_DIR_BEGAN,
+		    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd != -1)
+		close(fd);
+}
+
 /*
  * The new segment is listed as soon as its file exists, with a size of 0 until
  * its header is durable.  repair() removes one that is left like that.
@@ -177,6 +189,7 @@ segment_new(struct log_files *f, uint64_t first)
 	    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (f->segfd == -1)
 		return fault(f, "create", name);
+	mark_beginning(f);
 	f->seg = xreallocarray(f->seg, f->nseg + 1, sizeof(*f->seg));
 	f->seg[f->nseg++] = (struct segment){ .first = first };
 	wb_init_in(&w, head, sizeof(head));

@@ -9,6 +9,12 @@
 #include "common/base/util.h"
 
 bool
+replica_dir_is_log(const char *name)
+{
+	return strncmp(name, "log-", 4) == 0 || strncmp(name, "snap-", 5) == 0;
+}
+
+bool
 replica_dir_has_log(const char *catalog)
 {
 	struct dirent	*e;
@@ -21,8 +27,7 @@ replica_dir_has_log(const char *catalog)
 	xasprintf(&path, "%s/raft", catalog);
 	if ((d = opendir(path)) != NULL) {
 		while (!found && (e = readdir(d)) != NULL)
-			found = strncmp(e->d_name, "log-", 4) == 0 ||
-			    strncmp(e->d_name, "snap-", 5) == 0;
+			found = replica_dir_is_log(e->d_name);
 		closedir(d);
 	}
 	free(path);

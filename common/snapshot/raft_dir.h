@@ -7,6 +7,11 @@
 
 #include <stdbool.h>
 
+/* An empty file in the Raft directory, created with the log's first segment. */
+#define REPLICA_DIR_BEGAN	"began"
+
+/* Returns true for the name of a segment or a snapshot. */
+bool replica_dir_is_log(const char *name);
 /* Has a log ever begun below catalogd's directory?  An empty name has none. */
 bool replica_dir_has_log(const char *catalog);
 
