@@ -8,6 +8,7 @@
 #include "catalogd/catalogd_notes.h"
 #include "catalogd/catalogd_sync.h"
 #include "catalogd/handlers.h"
+#include "common/privsep/agent_log.h"
 #include "common/types/errors.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */
@@ -18,6 +19,7 @@ struct sync_calls {
 	struct route_call	*sync;
 	struct call		*ask;	/* asks gossipd for the coordinate */
 	struct route_call	*coord;
+	bool			 announced;	/* the first sync */
 };
 
 /* The error does not say which token was unknown, so a lookup decides. */
@@ -30,6 +32,17 @@ doubt_agent_token(struct catalogd *c, enum call_status status,
 }
 
 /* ---- anti-entropy ---- */
+
+/* Test harnesses wait for this line before they use the catalog. */
+static void
+announce_first_sync(struct catalogd *c)
+{
+	if (c->sync_calls->announced || !c->agent->node_in_sync ||
+	    c->agent->node_refused != 0 || sync_busy(c->sync))
+		return;
+	c->sync_calls->announced = true;
+	agent_log_as_consul(LOG_CONSUL_MODULE, "Synced node info");
+}
 
 static void
 on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
@@ -45,6 +58,7 @@ on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
 	    ev_now(c->ev));
 	if (sync_heard(c->sync) == SYNC_ALONE)
 		leader_doubt(c);
+	announce_first_sync(c);
 	notes_sync_began(c, 0);
 	catalogd_wake(c);
 }

@@ -3,6 +3,8 @@
  * the log files, starts the children and keeps them.  It parses nothing that
  * came from a network.
  */
+#include <sys/prctl.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -218,9 +220,7 @@ clear(struct parent *p)
 	address_watch_stop(p);
 	sinks_close(p);
 	kids_clear(p);
-	for (i = 0; i < NELEM(p->signals); i++)
-		if (p->signals[i] != NULL)
-			ev_signal_free(p->signals[i]);
+	suite_signals_free(p);
 	ev_timer_free(p->timer);
 	ev_timer_free(p->expiry);
 	ev_timer_free(p->renewer);
@@ -256,6 +256,9 @@ main(int argc, char **argv)
 	if (!control_start(&p, argc, args))
 		enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);
+	/* Through a link, the name of the process would be discod. */
+	if (p.cfg.as_consul)
+		(void)prctl(PR_SET_NAME, "consul", 0, 0, 0);
 	control_configure(&p);
 	p.notify_path = notify_init();
 	p.keepalive_ms = notify_keepalive_ms();

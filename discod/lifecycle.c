@@ -68,6 +68,7 @@ suite_check_ready(struct parent *p)
 	control_commit(p);
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);
+	agent_log_as_consul(LOG_CONSUL_MODULE, "Consul agent running!");
 	sinks_flush(p);
 	sinks_announce_ready(p);
 	start_done(p, 0);
@@ -130,6 +131,7 @@ leave_done(struct parent *p)
 		/* The one who asked shall get the answer before apid stops. */
 		p->phase = SUITE_DRAINING;
 		p->leave_asked = false;
+		p->expects_signal = true;
 		ev_timer_set(p->timer, ANSWER_MS);
 		return;
 	}
@@ -247,6 +249,11 @@ end_by_signal(struct parent *p, int signo, bool leave)
 {
 	log_info("signal %d (%s)", signo, strsignal(signo));
 	p->restart = false;
+	/* After ExecStop=consul leave, systemd signals an agent that stops. */
+	if (p->expects_signal && signo != SIGQUIT) {
+		p->expects_signal = false;
+		return;
+	}
 	if (p->phase == SUITE_STOPPING) {
 		signal_all(p, SIGKILL);
 		return;
@@ -333,4 +340,18 @@ suite_signals(struct parent *p)
 		p->signals[i] = ev_signal_new(p->ev, sigs[i], on_signal, p);
 	p->timer = ev_timer_new(p->ev, on_timer, p);
 	ev_timer_set(p->timer, SLOW_START_MS);
+}
+
+void
+suite_signals_free(struct parent *p)
+{
+	sigset_t	all;
+
+	/* A late signal must not replace the exit status. */
+	sigfillset(&all);
+	if (!p->restart)
+		(void)sigprocmask(SIG_BLOCK, &all, NULL);
+	for (size_t i = 0; i < NELEM(p->signals); i++)
+		if (p->signals[i] != NULL)
+			ev_signal_free(p->signals[i]);
 }

@@ -9,6 +9,7 @@
 
 /* Installs the signal handlers and the timer.  Call it before kids_start(). */
 void suite_signals(struct parent *);
+void suite_signals_free(struct parent *);
 
 /*
  * Enters SUITE_RUNNING and reports a successful start, if every child is ready

@@ -26,6 +26,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
+#include "common/privsep/agent_log.h"
 #include "discod/log_monitor.h"
 #include "discod/log_output.h"
 #include "discod/logfile.h"
@@ -140,6 +141,16 @@ out(struct sink *s, const char *line, size_t len)
 			    &s->dropped);
 }
 
+/* Returns true for a line from agent_log_as_consul(). */
+static bool
+is_consuls(const char *line)
+{
+	const char	*level = level_of(line);
+
+	return level != NULL && strncmp(level, "INFO]  " LOG_CONSUL_MODULE,
+	    strlen("INFO]  " LOG_CONSUL_MODULE)) == 0;
+}
+
 /* One line that came through the pipe, without its newline. */
 static void
 on_line(struct sink *s, const char *line)
@@ -147,7 +158,7 @@ on_line(struct sink *s, const char *line)
 	char	buf[SINK_LINE + 128];
 	size_t	n;
 
-	if (*line == '\0')
+	if (*line == '\0' || (is_consuls(line) && !s->parent->cfg.as_consul))
 		return;
 	remember(s, line);
 	if (level_of(line) != NULL)

@@ -209,6 +209,7 @@ struct parent {
 	bool			 leave_late;	/* a child did not respond */
 	bool			 leave_asked;	/* leave_call waits */
 	uint32_t		 leave_call;
+	bool			 expects_signal; /* after a leave on request */
 
 	/* discod_imsg.c */
 	uint32_t		 dns_log;	/* log one query in this many;

@@ -12,4 +12,13 @@
 #define LOG_STOPPING		"stopping"
 #define LOG_STOPPED		"stopped, exit status "
 
+/* The beginning of the names of Consul's modules. */
+#define LOG_CONSUL_MODULE	"agent"
+
+/*
+ * Logs a short line of Consul's that scripts wait for, as that module.  discod
+ * drops such lines unless it runs under the name consul.
+ */
+void agent_log_as_consul(const char *module, const char *text);
+
 #endif

@@ -21,6 +21,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/log.h"
+#include "common/privsep/agent_log.h"
 #include "common/join/node_identity.h"
 #include "common/types/names.h"
 
@@ -907,6 +908,8 @@ leader_set_established(struct server *srv, bool established)
 		end_pass(srv->reconciler);
 		return;
 	}
+	agent_log_as_consul(LOG_CONSUL_MODULE ".server",
+	    "cluster leadership acquired");
 	log_info("New leader elected: payload=%s", node);
 	announce(srv);
 	schedule_pass(srv, RECONCILE_MS);
