@@ -30,8 +30,8 @@ confine(const char *dir, const char *user, char *err, size_t errlen)
 
 	if (sandbox_privs(&p, err, errlen) == -1)
 		return NULL;
-	if (p.in_chroot)
-		dir = "/";
+	if (p.chroot_dir != NULL)
+		dir = ".";
 	return sandbox_confine(&save_role, dir, err, errlen) == -1 ||
 	    sandbox_syscalls(&save_role, err, errlen) == -1 ? NULL : dir;
 }

@@ -26,6 +26,7 @@
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
+#include "common/privsep/sandbox_omit.h"
 #include "discod/backoff.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
@@ -34,6 +35,7 @@
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
 #include "discod/pod_group.h"
+#include "discod/sandbox_probe.h"
 #include "discod/start.h"
 
 #define CHILD_FD	3
@@ -115,6 +117,7 @@ static const struct {
 	enum proc	 proc;		/* PROC_MAX: every child */
 } kept_env[] = {
 	{ "TZ", PROC_MAX },
+	{ SANDBOX_OMIT_VARIABLE, PROC_MAX },
 	{ "ASAN_OPTIONS", PROC_MAX },
 	{ "UBSAN_OPTIONS", PROC_MAX },
 	{ "SSL_CERT_FILE", PROC_CHECKD },
@@ -219,7 +222,8 @@ send_setup(struct kid *k)
 				    .max_files = max_files(k),
 				    .restarts = k->restarts,
 				    .worker = k->worker,
-				    .sandbox = !p->cfg.sandbox_optional };
+				    .sandbox = p->cfg.sandbox !=
+				    SANDBOX_OPTIONAL };
 	char			*dir = dirs_of(p, k->proc);
 	const char		*level = log_level_name(p->cfg.log_level);
 
@@ -602,13 +606,26 @@ kids_start(struct parent *p)
 
 /* ---- end ---- */
 
+/* A daemon's own filter begins only just before it is ready. */
+static bool
+killed_by_host(const struct kid *k, int status)
+{
+	return WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS &&
+	    sandbox_host_filters() &&
+	    (k->state == KID_STARTING || sandbox_omits(SANDBOX_SECCOMP));
+}
+
 /* Writes "exit status 1" or "killed by signal 9 (Killed)". */
 static void
-how_ended(int status, char *buf, size_t len)
+how_ended(const struct kid *k, int status, char *buf, size_t len)
 {
 	if (WIFEXITED(status))
 		(void)snprintf(buf, len, "exit status %d",
 		    WEXITSTATUS(status));
+	else if (killed_by_host(k, status))
+		(void)snprintf(buf, len, "killed by the host's system call "
+		    "filter (if that is a systemd unit's SystemCallFilter, add "
+		    "the line SystemCallErrorNumber=ENOSYS)");
 	else if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS)
 		(void)snprintf(buf, len, "killed for a system call that its "
 		    "sandbox forbids");
@@ -697,13 +714,13 @@ static void
 on_exit_of(struct kid *k, int status)
 {
 	struct parent	*p = k->parent;
-	char		 how[128];
+	char		 how[192];
 
 	sink_drain(k->sink);
 	ipc_free(k->ipc);
 	k->ipc = NULL;
 	ev_timer_stop(k->timer);
-	how_ended(status, how, sizeof(how));
+	how_ended(k, status, how, sizeof(how));
 	switch (p->phase) {
 	case SUITE_STARTING:
 		set_state(k, KID_OFF);

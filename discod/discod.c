@@ -39,6 +39,7 @@
 #include "discod/provision/secure.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
+#include "discod/sandbox_probe.h"
 #include "discod/save.h"
 #include "discod/sd_notify.h"
 #include "discod/self_check.h"
@@ -194,6 +195,7 @@ log_start(struct parent *p)
 		log_warnx("not running as root: all daemons run as uid %lu, "
 		    "without separate users and without chroot", (unsigned
 		    long)geteuid());
+	sandbox_probe_report(p);
 	dirs_log_owners(p);
 	for (i = 0; i < p->nbound; i++)
 		if (p->bound[i].worker == 0 && !p->bound[i].waiting)

@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "common/privsep/call.h"
+#include "common/privsep/sandbox_omit.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
 #include "discod/control.h"
@@ -70,6 +71,9 @@ from_proc(struct daemon_status *d, pid_t pid, bool chrooted, bool landlock)
 		d->memory = st.rss;
 		d->anonymous = st.anonymous;
 		st.landlock = landlock;
+		/* The kernel also shows a filter of the host. */
+		if (sandbox_omits(SANDBOX_SECCOMP))
+			st.seccomp = 0;
 		str_set(&d->sandbox, sandbox_text(&st, chrooted, buf,
 		    sizeof(buf)));
 	}
@@ -106,7 +110,7 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 		return;
 	since = self ? p->started_ms : k->started_ms;
 	d->uptime = (int64_t)(now - since) * NS_PER_MS;
-	from_proc(d, pid, !self && p->as_root && p->chroots &&
+	from_proc(d, pid, !self && p->as_root && !sandbox_omits(SANDBOX_CHROOT) &&
 	    k->proc != PROC_EXECD, k->landlock);
 }
 

@@ -58,6 +58,9 @@ remedy(int err, const struct listen_addr *a)
 	case EACCES:
 		return a->port != 0 && a->port < 1024 ?
 		    "ports below 1024 need root" : "permission denied";
+	case EAFNOSUPPORT:
+		return a->path == NULL ? "check the address" : "in a systemd "
+		    "unit, add the line RestrictAddressFamilies=AF_UNIX";
 	default:
 		return "check the address";
 	}
@@ -257,6 +260,20 @@ add_bound(struct parent *p, const struct listen_addr *a, unsigned worker,
 	}
 }
 
+/* Consul needs no Unix socket, and nothing uses one in a temporary directory. */
+static bool
+is_forbidden_extra(const struct parent *p, const struct listen_addr *a)
+{
+	int	fd;
+
+	if (!p->cfg.run_temporary || strcmp(a->key, "disco.run_dir") != 0)
+		return false;
+	if ((fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) == -1)
+		return errno == EAFNOSUPPORT;
+	close(fd);
+	return false;
+}
+
 static void
 listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 {
@@ -265,6 +282,8 @@ listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 	const char		*text = a->path;
 	int			 fd;
 
+	if (is_forbidden_extra(p, a))
+		return;
 	if (a->path != NULL)
 		fd = bind_unix(p, a);
 	else if (addr_parse(a->ip, a->port, &ss) == -1)

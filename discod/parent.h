@@ -17,6 +17,7 @@
  *	peers_json.c, standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
+ *	sandbox_probe.c	what the host offers of the sandbox
  *	start.c		detaching, and failures during startup
  *	provision/	keys, certificates and data taken over from Consul
  *	config/		the configuration

@@ -17,6 +17,7 @@
 #include "common/privsep/account.h"
 #include "discod/children.h"
 #include "discod/programs.h"
+#include "discod/sandbox_probe.h"
 #include "discod/start.h"
 
 static bool
@@ -87,13 +88,15 @@ is_root(struct parent *p)
 			wb_printf(&names, "%s%s", n++ > 0 ? ", " : "",
 			    needed[i].name);
 	p->chroots = (d[0].effective & 1u << CAP_SYS_CHROOT) != 0;
-	if (n > 0 && n < NELEM(needed) && !p->cfg.sandbox_optional)
+	if (n == 1 && !p->chroots && p->cfg.sandbox != SANDBOX_REQUIRED)
+		n = 0;
+	if (n > 0 && n < NELEM(needed) && p->cfg.sandbox != SANDBOX_OPTIONAL)
 		start_fail(p, "root lacks %s %s; add what is missing "
 		    "(--cap-add for a container), drop all capabilities, or "
 		    "use -sandbox optional", n == 1 ? "the capability" :
 		    "the capabilities", wb_detach_str(&names));
 	wb_free(&names);
-	return n == 0 || (n == 1 && !p->chroots);
+	return n == 0;
 }
 
 /* A missing account is an error only if its fixed ID is taken. */
@@ -138,6 +141,7 @@ programs_check(struct parent *p)
 	p->bin_dir = NULL;
 	start_find_programs(p);
 	start_check_users(p);
+	sandbox_probe(p);
 }
 
 struct provision

@@ -9,7 +9,8 @@
 
 /*
  * Sets bin_dir, as_root and chroots for the current configuration.  Exits
- * through start_fail() if a program, a user or a capability is missing.
+ * through start_fail() if a program, a user, a capability or a required part of
+ * the sandbox is missing.
  */
 void programs_check(struct parent *);
 

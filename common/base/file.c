@@ -1,6 +1,7 @@
 /*
  * Whole files, read and written at once.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -221,8 +222,27 @@ dir_make(const char *path, unsigned mode)
 int
 fd_close_range(unsigned first, unsigned last, bool on_exec)
 {
-	return (int)syscall(SYS_close_range, first, last,
-	    on_exec ? CLOSE_RANGE_CLOEXEC : 0);
+	struct dirent	*e;
+	unsigned long	 fd;
+	DIR		*d;
+
+	if (syscall(SYS_close_range, first, last,
+	    on_exec ? CLOSE_RANGE_CLOEXEC : 0) == 0)
+		return 0;
+	/* The call and its flag need Linux 5.11. */
+	if ((d = opendir("/proc/self/fd")) == NULL)
+		return -1;
+	while ((e = readdir(d)) != NULL) {
+		fd = strtoul(e->d_name, NULL, 10);
+		if (e->d_name[0] == '.' || fd < first || fd > last ||
+		    (int)fd == dirfd(d))
+			continue;
+		if (on_exec)
+			(void)fcntl((int)fd, F_SETFD, FD_CLOEXEC);
+		else
+			close((int)fd);
+	}
+	return closedir(d);
 }
 
 int

@@ -36,6 +36,7 @@
 #include "common/net/writer.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/sandbox_omit.h"
 
 #define TRIM_MS		1000	/* one burst, one walk over the heap */
 #define CONDITIONS_MS	100	/* changes within this time share a message */
@@ -357,7 +358,8 @@ drop_privileges(struct child *c)
 		sandbox_failed(c, err);
 	/* Its directory was named as it would be inside. */
 	if (p.chroot_dir != NULL && !p.in_chroot && c->setup.dir != NULL)
-		str_set(&c->setup.dir, c->setup.chroot);
+		str_set(&c->setup.dir, sandbox_omits(SANDBOX_CHROOT) ? "." :
+		    c->setup.chroot);
 	if (sandbox_confine(role, child_dir(c), err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	else

@@ -36,6 +36,7 @@
 #define PAGE_MIGRATION	"docs/guides/migrate-from-consul.md#if-a-standby-waits"
 #define PAGE_PORTS	"docs/reference/ports.md"
 #define PAGE_QUORUM	"docs/guides/recovery.md"
+#define PAGE_SANDBOX	"docs/guides/install.md#hardened-units-and-old-kernels"
 #define PAGE_SECURITY	"docs/reference/security-model.md"
 #define PAGE_SERVERS	"docs/guides/operate.md"
 #define PAGE_SERVICES	"docs/guides/services.md"

@@ -14,6 +14,7 @@
 #include <grp.h>
 #include <linux/capability.h>
 #include <linux/landlock.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <signal.h>
@@ -31,6 +32,7 @@
 #include "common/privsep/account.h"
 #include "common/privsep/sandbox.h"
 #include "common/privsep/sandbox_names.h"
+#include "common/privsep/sandbox_omit.h"
 #include "common/base/util.h"
 
 #define SLICE_NS 100000	/* the shortest there is */
@@ -82,6 +84,12 @@ drop_capabilities(char *err, size_t errlen)
 	struct __user_cap_data_struct	d[2] = { { 0 }, { 0 } };
 
 	(void)prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
+	/* A filter of the host may forbid even a needless capset(). */
+	if (sandbox_omits(SANDBOX_CAPSET) || (syscall(SYS_capget, &h, d) == 0 &&
+	    (d[0].permitted | d[0].inheritable | d[1].permitted |
+	    d[1].inheritable) == 0))
+		return 0;
+	memset(d, 0, sizeof(d));
 	if (syscall(SYS_capset, &h, d) == -1)
 		return fail(err, errlen, "cannot drop capabilities");
 	return 0;
@@ -92,6 +100,8 @@ enter_chroot(const char *dir, char *err, size_t errlen)
 {
 	if (chdir(dir) == -1)
 		return fail(err, errlen, "cannot chdir to %s", dir);
+	if (sandbox_omits(SANDBOX_CHROOT))
+		return 0;
 	if (chroot(".") == -1)
 		return fail(err, errlen, "cannot chroot to %s", dir);
 	if (chdir("/") == -1)
@@ -205,7 +215,7 @@ step_user(struct privs *w, char *err, size_t errlen)
 static int
 step_limits(struct privs *w, char *err, size_t errlen)
 {
-	if (w->p->prompt)
+	if (w->p->prompt && !sandbox_omits(SANDBOX_SLICES))
 		be_prompt();
 	return set_limits(w->p->max_files, err, errlen);
 }
@@ -217,7 +227,7 @@ step_chroot(struct privs *w, char *err, size_t errlen)
 		return 0;
 	if (enter_chroot(w->p->chroot_dir, err, errlen) == -1)
 		return -1;
-	w->p->in_chroot = true;
+	w->p->in_chroot = !sandbox_omits(SANDBOX_CHROOT);
 	return 0;
 }
 
@@ -336,7 +346,8 @@ landlock_abi(void)
 bool
 sandbox_confines(const struct sandbox_role *role)
 {
-	return !role->exec && landlock_abi() >= 1;
+	return !role->exec && !sandbox_omits(SANDBOX_LANDLOCK) &&
+	    landlock_abi() >= 1;
 }
 
 int
@@ -637,15 +648,25 @@ int
 sandbox_syscalls(const struct sandbox_role *role, char *err, size_t errlen)
 {
 	struct filter	f = { .role = role };
+	uint32_t	fatal_action;
 
-	f.ctx = seccomp_init(role->exec ? SCMP_ACT_ALLOW :
-	    SCMP_ACT_KILL_PROCESS);
+	if (sandbox_omits(SANDBOX_SECCOMP))
+		return 0;
+	/*
+	 * Before Linux 4.14, a filter can kill only one thread.  A trap ends the
+	 * whole process there, because no daemon handles SIGSYS.
+	 */
+	fatal_action = SCMP_ACT_KILL_PROCESS;
+	if (syscall(SYS_seccomp, SECCOMP_GET_ACTION_AVAIL, 0,
+	    &fatal_action) == -1)
+		fatal_action = SCMP_ACT_TRAP;
+	f.ctx = seccomp_init(role->exec ? SCMP_ACT_ALLOW : fatal_action);
 	if (f.ctx == NULL) {
 		errno = ENOMEM;
 		return fail(err, errlen, "seccomp");
 	}
-	note(&f, seccomp_attr_set(f.ctx, SCMP_FLTATR_ACT_BADARCH,
-	    SCMP_ACT_KILL_PROCESS), "architecture");
+	note(&f, seccomp_attr_set(f.ctx, SCMP_FLTATR_ACT_BADARCH, fatal_action),
+	    "architecture");
 	/* Threads that were started before, too. */
 	note(&f, seccomp_attr_set(f.ctx, SCMP_FLTATR_CTL_TSYNC, 1),
 	    "all threads");
@@ -666,8 +687,11 @@ sandbox_syscalls(const struct sandbox_role *role, char *err, size_t errlen)
 void
 sandbox_no_ring(void)
 {
-	scmp_filter_ctx	ctx = seccomp_init(SCMP_ACT_ALLOW);
+	scmp_filter_ctx	ctx;
 
+	if (sandbox_omits(SANDBOX_SECCOMP))
+		return;
+	ctx = seccomp_init(SCMP_ACT_ALLOW);
 	if (ctx != NULL && seccomp_rule_add(ctx, SCMP_ACT_ERRNO(ENOSYS),
 	    SCMP_SYS(io_uring_setup), 0) == 0)
 		(void)seccomp_load(ctx);

@@ -306,7 +306,9 @@ build_dirs(const struct build *b)
 		/* Consul has no such directory, and several agents may run. */
 		c->run_dir = xstrdup(env->temp_dir);
 		c->run_temporary = true;
-	} else if (env->uid == 0)
+	} else if (env->as_consul && c->data_dir != NULL)
+		xasprintf(&c->run_dir, "%s/run", c->data_dir);
+	else if (env->uid == 0)
 		c->run_dir = xstrdup(CONTROL_RUN_DIR);
 	else if (env->xdg_runtime_dir != NULL)
 		xasprintf(&c->run_dir, "%s/disco", env->xdg_runtime_dir);
@@ -337,6 +339,16 @@ check_dirs(const struct build *b)
 		    "not a directory", c->data_dir);
 }
 
+/* Consul has no sandbox, so it starts on hosts that do not offer one. */
+enum sandbox_policy
+config_sandbox_policy(const struct values *v, bool as_consul)
+{
+	if (strcmp(str_or(v_str(v, KEY_SANDBOX), ""), "optional") == 0)
+		return SANDBOX_OPTIONAL;
+	return as_consul && !v_set(v, KEY_SANDBOX) ? SANDBOX_AS_OFFERED :
+	    SANDBOX_REQUIRED;
+}
+
 static void
 build_parent(const struct build *b)
 {
@@ -350,8 +362,7 @@ build_parent(const struct build *b)
 	build_dirs(b);
 	build_log(b);
 	check_dirs(b);
-	c->sandbox_optional = strcmp(str_or(v_str(v, KEY_SANDBOX), ""),
-	    "optional") == 0;
+	c->sandbox = config_sandbox_policy(v, b->env->as_consul);
 	c->dns_workers = (unsigned)v_num(v, KEY_DNS_WORKERS);
 	c->leave_on_terminate = v_set(v, KEY_LEAVE_ON_TERM) ?
 	    v_bool(v, KEY_LEAVE_ON_TERM) : !server;

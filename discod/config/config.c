@@ -138,14 +138,19 @@ admins(struct config *c)
 static const char *
 temp_name(char name[TEMP_NAME_MAX])
 {
-	const char *dir = getenv("TMPDIR");
+	const char *const dirs[] = { getenv("TMPDIR"), "/tmp", "/dev/shm" };
 	char uuid[37];
 
 	uuid_make(uuid);
-	if (str_empty(dir) || dir[0] != '/' || strlen(dir) > TEMP_NAME_MAX / 2)
-		dir = "/tmp";
-	snprintf(name, TEMP_NAME_MAX, "%s/disco-%.13s", dir, uuid);
-	return name;
+	for (size_t i = 0; i < NELEM(dirs); i++) {
+		if (dirs[i] == NULL || dirs[i][0] != '/' ||
+		    strlen(dirs[i]) > TEMP_NAME_MAX / 2 ||
+		    access(dirs[i], W_OK | X_OK) == -1)
+			continue;
+		snprintf(name, TEMP_NAME_MAX, "%s/disco-%.13s", dirs[i], uuid);
+		return name;
+	}
+	return NULL;
 }
 
 /* ---- load ---- */
@@ -389,6 +394,7 @@ load_save(const struct flags *f, const char *cwd, struct config *c,
 	read_all(f, c->values, &d, c, p);
 	c->data_dir = path_absolute(cwd, v_str(c->values, KEY_DATA_DIR));
 	c->save = xstrdup(f->save);
+	c->sandbox = config_sandbox_policy(c->values, f->as_consul);
 	if (p->line.n == 0 && c->data_dir == NULL)
 		problem(p, NULL, "-save requires the server's -data-dir, or a "
 		    "-config-file that sets data_dir");
@@ -521,6 +527,7 @@ load_identity(const struct flags *f, const char *cwd, struct config *c,
 	config_build_identity(v, &env, c, p);
 	c->data_dir = path_absolute(cwd, v_str(v, KEY_DATA_DIR));
 	c->agent.server = v_bool(v, KEY_SERVER);
+	c->sandbox = config_sandbox_policy(v, f->as_consul);
 }
 
 bool
@@ -559,8 +566,6 @@ config_load_identity(int argc, char **argv, struct config *c)
 	load_identity(&f, cwd, c, &p);
 	c->run_dir = path_absolute(cwd, v_str(c->values, KEY_RUN_DIR));
 	c->enrolled_path = enrolled_path(&f.sources);
-	c->sandbox_optional = strcmp(str_or(v_str(c->values, KEY_SANDBOX), ""),
-	    "optional") == 0;
 	if (!v_set(c->values, KEY_SECURE))
 		values_text(c->values, KEY_SECURE, "true", NULL, &p);
 	if (f.dev || c->data_dir == NULL)

@@ -37,6 +37,12 @@ struct log_rotation {
 	int64_t	max_files;	/* old ones; 0: all, negative: none */
 };
 
+enum sandbox_policy {
+	SANDBOX_REQUIRED,
+	SANDBOX_AS_OFFERED,	/* omit what the host lacks or forbids */
+	SANDBOX_OPTIONAL	/* omit whatever fails */
+};
+
 struct config {
 	/* for the children */
 	struct conf_agent	 agent;
@@ -81,7 +87,7 @@ struct config {
 						   goes when we go */
 	bool			 need_exec;	/* execd is to be started */
 	unsigned		 dns_workers;	/* processes of dnsd */
-	bool			 sandbox_optional; /* go on without, and warn */
+	enum sandbox_policy	 sandbox;
 	bool			 auto_reload;	/* when files change */
 	bool			 leave_on_terminate;
 	bool			 skip_leave_on_interrupt;

@@ -289,6 +289,8 @@ struct config_env {
 };
 
 /* Fills in the names of the node, the datacenters and the domains. */
+enum sandbox_policy config_sandbox_policy(const struct values *,
+    bool as_consul);
 void config_build_identity(const struct values *, const struct config_env *,
     struct config *, struct problems *);
 

@@ -5,11 +5,14 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -590,6 +593,43 @@ START_TEST(no_ring_before_the_filter_nor_after)
 }
 END_TEST
 
+/* Linux before 4.14 does not know the question for an action. */
+static int
+imitate_old_kernel(void)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+		    offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_seccomp, 0, 3),
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+		    offsetof(struct seccomp_data, args)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SECCOMP_GET_ACTION_AVAIL,
+		    0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EINVAL),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
+	};
+	struct sock_fprog program = { sizeof(code) / sizeof(code[0]), code };
+
+	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
+}
+
+START_TEST(a_thread_ends_the_process_on_an_old_kernel_too)
+{
+	int	status;
+	pid_t	pid;
+
+	if ((pid = fork()) == 0) {
+		if (imitate_old_kernel() == -1)
+			_exit(1);
+		status = thread_status();
+		_exit(WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS ? 0 : 2);
+	}
+	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+	ck_assert_int_eq(status, 0);
+}
+END_TEST
+
 START_TEST(missing_user_is_an_error)
 {
 	struct sandbox_privs	p = { .user = "nobody-of-that-name" };
@@ -603,6 +643,7 @@ END_TEST
 UNIT_MAIN("common_sandbox",
     forbidden_call_kills,
     thread_started_before_is_bound_too,
+    a_thread_ends_the_process_on_an_old_kernel_too,
     prompt_ones_have_short_slices_others_the_usual,
     role_that_forks_does_nothing_else_of_the_kind,
     role_may_add_calls,
