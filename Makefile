@@ -165,7 +165,7 @@ $(BUILD)/apid/page.o: $(patsubst %,$(BUILD)/%.gz,$(wildcard apid/page/*))
 $(BUILD)/apid/page.o: CFLAGS_apid = -Wa,-I$(BUILD)
 
 # Their hash is in SETUP, so that processes of different tables do not talk to each other.
-TABLES	 = $(addprefix common/privsep/,imsg.def method.def proc.h) \
+TABLES	 = $(addprefix common/privsep/,imsg.def method.def metric.def proc.h) \
 	   common/takeover/vote.h \
 	   $(sort $(wildcard common/schema/*.h common/types/*.h))
 $(BUILD)/common/privsep/imsg.o: $(TABLES)

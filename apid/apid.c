@@ -10,6 +10,7 @@
 #include "apid/http/csrf.h"
 #include "apid/http/response.h"
 #include "apid/http/server.h"
+#include "apid/metrics/counters.h"
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/retry.h"
 #include "apid/setup.h"
@@ -127,6 +128,17 @@ on_start(struct child *c, void *arg)
 }
 
 static void
+on_metrics(struct apid *a, const struct imsg *m)
+{
+	struct metric_report	r;
+
+	if (!imsg_read(m, &metric_report_schema, &r))
+		return;
+	counters_merge(a->counters, &r);
+	schema_clear(&metric_report_schema, &r);
+}
+
+static void
 on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
     void *arg)
 {
@@ -137,6 +149,8 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 	(void)ipc;
 	if (m->type == IMSG_LOG_LINE)
 		monitor_line(a, m->body, m->len);
+	if (m->type == IMSG_METRICS)
+		on_metrics(a, m);
 	if (m->type == IMSG_ANSWER && calls != NULL)
 		(void)calls_answer(calls, m);	/* drops late answers */
 }

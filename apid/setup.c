@@ -53,7 +53,7 @@ apid_setup(struct apid *a, struct ev *ev)
 	routes_set(a);
 	a->server = http_server_new();
 	a->responses = responses_new();
-	a->counters = counters_new(ev, a->nroutes, routes_path);
+	a->counters = counters_new(ev, &a->agent, a->nroutes, routes_path);
 	a->retry = retry_new(a);
 	a->throttle = throttle_new(a);
 	a->coalescer = coalescer_new(a);

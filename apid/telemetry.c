@@ -26,9 +26,8 @@ send_gauges(struct gauges *g, void *arg)
 	struct telemetry	*t = arg;
 
 	for (size_t i = 0; i < g->n; i++)
-		statsd_send(t->apid->counters->statsd, g->gauge[i].name,
-		    g->gauge[i].label, g->gauge[i].which, g->gauge[i].value,
-		    "g");
+		statsd_send(t->apid->counters->statsd, &g->gauge[i].id,
+		    g->gauge[i].value, 1);
 	t->polling = false;
 }
 

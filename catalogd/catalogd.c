@@ -28,6 +28,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
+#include "catalogd/server/ca/leader.h"
 #include "catalogd/server/cluster/bootstrap.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/members.h"
@@ -197,6 +198,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 		if (numbers) {
 			server_usage(c->server, st);
 			listener_metrics(c->server, &st->numbers);
+			ca_metrics(c->server, &st->numbers);
 		}
 		return;
 	}

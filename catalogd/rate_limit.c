@@ -6,6 +6,7 @@
 #include "catalogd/rate_limit.h"
 #include "common/base/util.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/metric.h"
 
 #define BURST_S		10	/* of request_limits, as in Consul */
 #define BURST_MAX	1e15	/* so that it converts to an integer */
@@ -77,7 +78,10 @@ rate_limits_exempt(const struct method *m)
 bool
 rate_limits_send(struct rate_limits *l, const char *owner, uint64_t now_ms)
 {
-	return l->agent == NULL || limit_take_call(l->agent, owner, now_ms);
+	if (l->agent == NULL || limit_take_call(l->agent, owner, now_ms))
+		return true;
+	metric_count(METRIC_CLIENT_RPC_EXCEEDED);
+	return false;
 }
 
 /*

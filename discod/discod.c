@@ -268,6 +268,7 @@ main(int argc, char **argv)
 	start_detach(&p);
 
 	p.started_ms = ev_hrtime() / NS_PER_MS;
+	p.started_s = ev_wall_ns() / NS_PER_S;
 	p.ev = ev_new();
 	kids_init(&p, &discod_hooks);
 	dirs_make(&p);

@@ -70,6 +70,7 @@ from_proc(struct daemon_status *d, pid_t pid, bool chrooted, bool landlock)
 		set_user(d, st.uid);
 		d->memory = st.rss;
 		d->anonymous = st.anonymous;
+		d->mapped = st.mapped;
 		st.landlock = landlock;
 		/* The kernel also shows a filter of the host. */
 		if (sandbox_omits(SANDBOX_SECCOMP))
@@ -144,6 +145,7 @@ on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 	str_set(&s.version, DISCO_VERSION);
 	s.uptime = (int64_t)(ev_hrtime() / NS_PER_MS - p->started_ms) *
 	    NS_PER_MS;
+	s.started_s = p->started_s;
 	s.certificates.set = true;
 	ends = config_expiring(&p->cfg, true, &s.certificates);
 	if (ends != INT64_MAX)

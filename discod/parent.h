@@ -91,6 +91,7 @@ struct parent {
 	struct ev		*ev;
 	struct config		 cfg;		/* replaced by a reload */
 	uint64_t		 started_ms;	/* monotonic */
+	int64_t			 started_s;	/* Unix time */
 	char			*notify_path;	/* NOTIFY_SOCKET, or NULL */
 	uint64_t		 keepalive_ms;	/* for systemd; 0: none */
 

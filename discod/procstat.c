@@ -36,6 +36,8 @@ status_parse(const char *text, struct proc_status *st)
 		st->rss = v * 1024;
 	if (field(text, "RssAnon", 10, &v) == 0)
 		st->anonymous = v * 1024;
+	if (field(text, "VmSize", 10, &v) == 0)
+		st->mapped = v * 1024;
 	if (field(text, "CapEff", 16, &v) == 0)
 		st->caps = v;
 	if (field(text, "Seccomp", 10, &v) == 0)

@@ -11,7 +11,7 @@
 
 struct proc_status {
 	uid_t		uid;
-	uint64_t	rss, anonymous;		/* bytes */
+	uint64_t	rss, anonymous, mapped;	/* bytes */
 	uint64_t	caps;			/* effective */
 	unsigned	seccomp;		/* mode: 2 is a filter */
 	bool		no_new_privs;

@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/metric.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
 #include "discod/hang_sample.h"
@@ -99,6 +100,7 @@ record(struct kid *k, const struct loop_report *r)
 	raise_to(&now->sync_ns, r->longest_write);
 	for (size_t i = 0; i < r->limits.n; i++)
 		note_exceeded(k, &r->limits.item[i], &h->last);
+	metric_merge(&r->metrics);
 	schema_clear(&loop_report_schema, &h->last);
 	h->last = *r;
 	h->dropped = r->log_dropped;
@@ -110,6 +112,22 @@ record_own(struct parent *p)
 	struct loop_report	r = loop_report_take(p->ev);
 
 	record(&p->kids[PROC_DISCOD], &r);
+}
+
+/* The metrics keep adding up here while apid cannot take them. */
+static void
+send_metrics(struct parent *p)
+{
+	struct kid		*apid = &p->kids[PROC_APID];
+	struct metric_report	 r = { 0 };
+
+	if (apid->state != KID_RUNNING || apid->ipc == NULL || is_waiting(apid))
+		return;
+	metric_take(&r);
+	if (r.samples.n > 0)
+		ipc_send_schema(apid->ipc, IMSG_METRICS, 0,
+		    &metric_report_schema, &r);
+	schema_clear(&metric_report_schema, &r);
 }
 
 /* ---- children that do not answer ---- */
@@ -198,6 +216,9 @@ on_round(void *arg)
 	struct watchdog	*w = p->watchdog;
 	size_t		 i;
 
+	/* A daemon that does not reply must not hold up the others' metrics. */
+	if (ev_timer_pending(w->sampler))
+		send_metrics(p);
 	w->slot = (w->slot + 1) % ROUNDS;
 	for (i = 0; i < p->nkids; i++) {
 		w->health[i].peaks[w->slot] = (struct peaks){ 0 };
@@ -232,6 +253,7 @@ watchdog_pong(struct kid *k, const struct imsg *m)
 		if (is_waiting(&p->kids[i]))
 			return;
 	ev_timer_stop(p->watchdog->sampler);
+	send_metrics(p);
 }
 
 /* ---- status ---- */
@@ -289,6 +311,8 @@ watchdog_describe(struct kid *k, struct daemon_status *d)
 	d->disk_stall = disk_stall_ns(k);
 	d->log_dropped = lines_dropped(k);
 	d->watchdog_restarts = h->kills;
+	d->open_files = h->last.open_files;
+	d->max_files = h->last.max_files;
 	for (i = 0; i < h->last.limits.n; i++)
 		schema_copy(&limit_use_schema, VEC_ADD(&d->limits),
 		    &h->last.limits.item[i]);

@@ -472,6 +472,7 @@ answer(struct answerer *e, const uint8_t *q, size_t len, bool udp,
 	struct answering	 a = { .env = e, .conf = e->conf, .udp = udp };
 	enum answer_end		 end;
 
+	e->answered = Q_FOREIGN;
 	if ((*outlen = start(&a, q, len, out, &end)) > 0 ||
 	    end == ANSWER_DROP)
 		return end;
@@ -489,6 +490,7 @@ answer(struct answerer *e, const uint8_t *q, size_t len, bool udp,
 		return ANSWER_WAIT;
 	if (end != ANSWER_SEND)
 		return end;
+	e->answered = a.question.kind;
 	if (a.fail) {
 		*outlen = answer_error(a.conf, q, len, DNS_SERVFAIL, out);
 		return ANSWER_SEND;

@@ -61,6 +61,8 @@ struct answerer {
 	uint32_t		 serial;	/* of the SOA */
 	enum view_source	 source;
 	size_t			 udp_max;	/* bytes to this client */
+	/* Set by answer(); Q_FOREIGN unless it answered one of our names. */
+	enum question_kind	 answered;
 	struct answer_slot	*slots;	/* grows with the largest view */
 	struct answer_rank	*ranks;	/* the same, for nearest first */
 	size_t			 nslots, nranks;

@@ -340,7 +340,10 @@ report(struct loop_report *r, void *arg)
 {
 	const struct dnsd	*d = arg;
 
-	if (d->worker > 0 || d->serve == NULL)
+	if (d->serve == NULL)
+		return;
+	serve_flush_metrics(d->serve);
+	if (d->worker > 0)
 		return;
 	names_report(serve_names(d->serve), r);
 	resolver_report(d->resolver, r);

@@ -10,6 +10,7 @@
 #include "common/base/rng.h"
 #include "common/privsep/condition.h"
 #include "dnsd/query_log.h"
+#include "dnsd/query_timer.h"
 #include "dnsd/refusals.h"
 #include "dnsd/rrl.h"
 #include "dnsd/serve.h"
@@ -22,6 +23,7 @@ struct serve {
 	uint32_t		 rate;		/* 0: no limit */
 	struct rrl		*rrl;
 	struct query_log	 log;
+	struct query_timer	 timer;
 	struct names		*names;
 	struct serve_ops	 ops;
 	void			*arg;
@@ -234,7 +236,18 @@ size_t
 serve_query(struct serve *s, const struct origin *o, const uint8_t *q,
     size_t len, uint8_t *out, bool *later)
 {
-	return serve_late(s, o, out, handle(s, o, q, len, 0, out, later));
+	uint64_t	start_ns = query_timer_start(&s->timer);
+	size_t		n = handle(s, o, q, len, 0, out, later);
+
+	query_timer_stop(&s->timer, o->internal ? Q_FOREIGN :
+	    s->answerer.answered, start_ns);
+	return serve_late(s, o, out, n);
+}
+
+void
+serve_flush_metrics(struct serve *s)
+{
+	query_timer_flush(&s->timer);
 }
 
 static void
@@ -250,9 +263,13 @@ on_wake(const struct parked *p, bool failed, void *arg)
 	else
 		n = handle(s, &p->origin, p->query, p->len, p->deadline,
 		    s->out, &later);
-	if (!later)
-		s->ops.reply(&p->origin, s->out,
-		    serve_late(s, &p->origin, s->out, n), s->arg);
+	if (later)
+		return;
+	if (!p->origin.internal)
+		query_timer_late(failed ? Q_SERVICE : s->answerer.answered,
+		    s->ops.now(s->arg) + NAMES_WAIT_MS - p->deadline);
+	s->ops.reply(&p->origin, s->out, serve_late(s, &p->origin, s->out, n),
+	    s->arg);
 }
 
 static void

@@ -38,6 +38,8 @@ void serve_conf(struct serve *, const struct answer_conf *,
     const struct nets *recurse, const struct nets *own, uint32_t rate);
 /* Turns on the conditions of refusals.h. */
 void serve_report_refusals(struct serve *);
+/* Call this before the process reports its metrics. */
+void serve_flush_metrics(struct serve *);
 /* Logs one query of `every`; 0: none. */
 void serve_log(struct serve *, uint32_t every);
 

@@ -169,8 +169,11 @@ on_report(struct loop_report *report, void *arg)
 	if (g->leaving || pool_of(g, false) == NULL)
 		return;
 	pool_report_conditions(&g->lan);
-	if (pool_of(g, true) != NULL)
-		pool_report_conditions(&g->wan);
+	pool_observe_queues(&g->lan);
+	if (pool_of(g, true) == NULL)
+		return;
+	pool_report_conditions(&g->wan);
+	pool_observe_queues(&g->wan);
 }
 
 /* ---- leaving: the WAN pool first ---- */

@@ -217,6 +217,10 @@ void pool_turn(struct pool *);
 /* The core's settings: those of such a pool, changed by the configuration. */
 struct serf_conf pool_conf(const struct pool *);
 bool pool_encrypted(const struct pool *);
+/* Records a value of one of the pool's metrics. */
+void pool_observe(const struct pool *, enum metric, size_t value);
+/* Records the lengths of its broadcast queues. */
+void pool_observe_queues(const struct pool *);
 /*
  * Takes this minute's log line of that kind about an address.  False: it was
  * taken already.

@@ -157,7 +157,13 @@ static void
 numbers_of(struct pool *p, struct strmap *out)
 {
 	struct swim	*swim = serf_swim(p->serf);
+	struct pool	*wan = pool_of(p->g, true);
 
+	tags_put_number(out, "health.lan",
+	    swim_health(serf_swim(p->g->lan.serf)));
+	if (wan != NULL)
+		tags_put_number(out, "health.wan",
+		    swim_health(serf_swim(wan->serf)));
 	tags_put_number(out, "members_limit", swim_members_max(swim));
 	tags_put_number(out, "member_overflows", swim_overflows(swim));
 	tags_put_number(out, "state_bytes", p->state_bytes);

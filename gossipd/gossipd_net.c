@@ -48,6 +48,7 @@ struct session {
 	char			 peer[ADDR_TEXT_MAX];
 	struct sockaddr_storage	 addr;
 	/* ours */
+	uint64_t		 start_ns;	/* of an exchange */
 	uint64_t		 end_ms;	/* of the whole exchange */
 	enum net_exchange	 what;
 	enum condition_kind	 fault;		/* if it fails */
@@ -93,6 +94,8 @@ session_end(struct session *s, const char *why)
 	net_done_fn	*done = s->done;
 	void		*arg = s->arg;
 
+	if (s->kind == SESS_EXCHANGE)
+		metric_time(METRIC_PUSH_PULL, s->p->wan, s->start_ns);
 	if (done != NULL)
 		s->p->seen.fault = s->fault;
 	stream_free(s->stream);
@@ -157,6 +160,7 @@ write_frame(struct session *s, bool answer, const struct wbuf *msg)
 	}
 	if (rc == -1)
 		return false;
+	pool_observe(s->p, METRIC_TCP_SENT, x->out.len);
 	stream_write(s->stream, x->out.p, x->out.len);
 	give_back(&x->out);
 	return true;
@@ -485,6 +489,7 @@ on_connected(struct stream *st, void *arg)
 		w = new_message(p, ML_PING);
 		body_encode(&ml_ping_body, &ping, w);
 	} else {
+		pool_observe(p, METRIC_TCP_CONNECT, 1);
 		wb_reset(w);
 		swim_state_write(swim, s->what != NET_SYNC,
 		    s->what == NET_LOOK, w);
@@ -566,6 +571,7 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 	struct gaddr	 from = gaddr_from_sockaddr(ss);
 	bool		 full = p->net->nin >= STREAMS_MAX;
 
+	pool_observe(p, METRIC_TCP_ACCEPT, 1);
 	if (full || share_of(p->net, ss).streams >= SOURCE_STREAMS_MAX) {
 		p->stream_overflows++;
 		if (pool_take_line(p, SAY_FULL, &from))
@@ -600,6 +606,7 @@ net_exchange(struct pool *p, const struct sockaddr_storage *ss,
 {
 	struct session	*s = session_new(p, SESS_EXCHANGE, ss);
 
+	s->start_ns = gossipd_now();
 	s->what = what;
 	s->done = done;
 	s->arg = arg;

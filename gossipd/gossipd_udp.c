@@ -50,6 +50,7 @@ on_datagram(struct pool *p, const struct sockaddr_storage *ss,
 	char		 text[ADDR_TEXT_MAX];
 	const char	*why;
 
+	pool_observe(p, METRIC_UDP_RECEIVED, n);
 	p->source_allowed = pool_allowed(p, &a.from);
 	p->from = a.from;
 	why = packet_open(&p->layers, m, n, on_message, &a);
@@ -132,6 +133,7 @@ udp_send(struct pool *p, const struct gaddr *to, bool crc, const uint8_t *m,
 	wb_reset(&u->out);
 	if (packet_seal(&p->layers, nonce, crc, m, n, &u->out) == -1)
 		return;
+	pool_observe(p, METRIC_UDP_SENT, u->out.len);
 	if (u->v6)
 		map_v4(&ss);
 	if (sendto(p->udp_fd, u->out.p, u->out.len, MSG_DONTWAIT,

@@ -138,6 +138,34 @@ wall_ms(void)
 	return ev_wall_ns() / NS_PER_MS;
 }
 
+static void
+observe_lan(enum metric id, double value)
+{
+	metric_add(id, 0, value, 1);
+}
+
+static void
+observe_wan(enum metric id, double value)
+{
+	metric_add(id, 1, value, 1);
+}
+
+void
+pool_observe(const struct pool *p, enum metric id, size_t value)
+{
+	metric_add(id, p->wan, (double)value, 1);
+}
+
+void
+pool_observe_queues(const struct pool *p)
+{
+	const struct bcast	*b = swim_bcast(serf_swim(p->serf));
+
+	pool_observe(p, METRIC_QUEUE_EVENT, bcast_count(b, BC_EVENT));
+	pool_observe(p, METRIC_QUEUE_INTENT, bcast_count(b, BC_INTENT));
+	pool_observe(p, METRIC_QUEUE_QUERY, bcast_count(b, BC_QUERY));
+}
+
 /* memberlist's values for a WAN, with the gossip nodes that Consul sets. */
 static void
 conf_wan(struct swim_conf *s)
@@ -174,6 +202,8 @@ pool_conf(const struct pool *p)
 	s.swim.members_max = pool_members_max(p);
 	s.members_max = SERF_MEMBERS_FACTOR * s.swim.members_max;
 	s.swim.wall_ms = wall_ms;
+	s.swim.observe = p->wan ? observe_wan : observe_lan;
+	s.swim.clock_ns = gossipd_now;
 	s.swim.route_max = route_payload_max;
 	s.swim.overhead = layers_overhead(&p->layers);
 	s.reconnect_timeout_ns = ns_or(p->wan ? g->reconnect_timeout_wan :

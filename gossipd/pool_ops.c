@@ -232,6 +232,19 @@ remember(struct pool *p, enum serf_event ev, const struct serf_member *m)
 }
 
 static void
+count_member(const struct pool *p, enum serf_event ev)
+{
+	if (ev == SERF_JOINED)
+		pool_observe(p, METRIC_MEMBER_JOIN, 1);
+	else if (ev == SERF_UPDATED)
+		pool_observe(p, METRIC_MEMBER_UPDATE, 1);
+	else if (ev == SERF_LEFT)
+		pool_observe(p, METRIC_MEMBER_LEFT, 1);
+	else if (ev == SERF_FAILED)
+		pool_observe(p, METRIC_MEMBER_FAILED, 1);
+}
+
+static void
 on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 {
 	static const char *const what[] = {
@@ -249,6 +262,7 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 		log_info("%smember %s: %s (%s)", p->prefix, ident_name(m->id),
 		    what[ev], addr);
 	p->census.current = false;
+	count_member(p, ev);
 	if (ev == SERF_JOINED)
 		rejections_forget(p, &m->id->addr);
 	remember(p, ev, m);
@@ -295,6 +309,7 @@ on_event(void *arg, const struct sf_event *e)
 
 	log_debug("%sevent %.*s: %zu bytes", p->prefix, (int)e->name.n,
 	    (const char *)e->name.p, e->payload.n);
+	pool_observe(p, METRIC_SERF_EVENTS, 1);
 	if (!p->wan)
 		imsg_event(p->g, e);
 }

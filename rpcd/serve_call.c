@@ -19,6 +19,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/metric.h"
 #include "common/query/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/serve_i.h"
@@ -421,6 +422,8 @@ serve_call_request(struct serve_call *sc)
 	sc->admission.from_server = (from & METHOD_FROM_SERVER) != 0;
 	sc->method = method_admit(sc->header.method, body, len, from, refusal,
 	    sizeof(refusal));
+	metric_count(sc->method != NULL ? METRIC_RPC_REQUEST :
+	    METRIC_RPC_REQUEST_ERROR);
 	if (sc->method == NULL) {
 		client_log(c, "refused: %s", refusal);
 		serve_call_taken(sc);

@@ -1,6 +1,7 @@
 /*
  * The other daemons' numbers, and names.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,29 +12,32 @@
 void
 gauges_free(struct gauges *g)
 {
-	size_t	 i;
-
-	for (i = 0; i < g->n; i++)
-		free(g->gauge[i].name);
 	free(g->gauge);
 	schema_clear(&parent_status_schema, &g->status);
 	schema_clear(&agent_stats_schema, &g->agent);
 	free(g);
 }
 
+/* which: the value of the row's label, if it has one. */
 static void
-put(struct gauges *g, const char *section, const char *name,
-    const char *label, const char *which, double value)
+put(struct gauges *g, const char *section, const char *name, const char *which,
+    double value)
 {
-	struct gauge	*x;
+	const struct metric_row	*row;
+	char			 full[128];
 
+	(void)snprintf(full, sizeof(full), "%s%s%s", section,
+	    *section != '\0' ? "." : "", name);
+	if ((row = metric_row_find(full)) == NULL ||
+	    !metric_row_shown(row, g->conf))
+		return;
+	/* disco has no gRPC port of the kind that Consul calls external. */
+	if (row->label == LABEL_SERVER_TYPE)
+		which = "internal";
 	g->gauge = xreallocarray(g->gauge, g->n + 1, sizeof(*g->gauge));
-	x = &g->gauge[g->n++];
-	xasprintf(&x->name, "%s%s%s", section, *section != '\0' ? "." : "",
-	    name);
-	x->label = label;
-	x->which = which;
-	x->value = value;
+	g->gauge[g->n++] = (struct gauge){
+		metric_row_series(row, g->conf, str_or(which, "")), value
+	};
 }
 
 void
@@ -48,15 +52,28 @@ gauges_stats(struct gauges *g, const char *section, const struct strmap *stats)
 		val = str_or(stats->item[i].val, "");
 		v = strtod(val, &end);
 		if (end != val && *end == '\0')
-			put(g, section, stats->item[i].key, NULL, NULL, v);
+			put(g, section, stats->item[i].key, NULL, v);
 	}
+}
+
+void
+gauges_health(struct gauges *g, const struct strmap *numbers)
+{
+	static const char	 name[] = "memberlist.health.score";
+	const char		*lan = strmap_get(numbers, "health.lan");
+	const char		*wan = strmap_get(numbers, "health.wan");
+
+	if (lan != NULL)
+		put(g, "", name, "lan", strtod(lan, NULL));
+	if (wan != NULL && metric_row_labeled(metric_row_find(name), g->conf))
+		put(g, "", name, "wan", strtod(wan, NULL));
 }
 
 static void
 put_daemon(struct gauges *g, const char *name, const struct daemon_status *d,
     double value)
 {
-	put(g, "daemon", name, "daemon", str_or(d->name, ""), value);
+	put(g, "daemon", name, str_or(d->name, ""), value);
 }
 
 static double
@@ -75,10 +92,48 @@ put_limits(struct gauges *g, const struct daemon_status *d)
 	for (i = 0; i < d->limits.n; i++) {
 		l = &d->limits.item[i];
 		name = str_or(l->name, "");
-		put(g, "limit", "used", "limit", name, (double)l->used);
-		put(g, "limit", "max", "limit", name, (double)l->max);
-		put(g, "limit", "exceeded", "limit", name, (double)l->exceeded);
+		put(g, "limit", "used", name, (double)l->used);
+		put(g, "limit", "max", name, (double)l->max);
+		put(g, "limit", "exceeded", name, (double)l->exceeded);
 	}
+}
+
+static double
+files_share(const struct daemon_status *d)
+{
+	return (double)d->open_files / (double)d->max_files;
+}
+
+/* The descriptors are those of the daemon that is nearest to its limit. */
+static void
+put_process(struct gauges *g)
+{
+	const struct parent_status	*s = &g->status;
+	const struct daemon_status	*d, *nearest = NULL;
+	uint64_t			 memory = 0, mapped = 0;
+
+	for (size_t i = 0; i < s->daemons.n; i++) {
+		d = &s->daemons.item[i];
+		memory += d->memory;
+		mapped += d->mapped;
+		if (d->pid != 0 && d->max_files > 0 &&
+		    (nearest == NULL || files_share(d) > files_share(nearest)))
+			nearest = d;
+	}
+	if (nearest != NULL) {
+		put(g, "", "process_open_fds", NULL,
+		    (double)nearest->open_files);
+		put(g, "", "process_max_fds", NULL, (double)nearest->max_files);
+	}
+	if (memory > 0) {
+		put(g, "", "process_resident_memory_bytes", NULL,
+		    (double)memory);
+		put(g, "", "process_virtual_memory_bytes", NULL,
+		    (double)mapped);
+	}
+	if (s->started_s > 0)
+		put(g, "", "process_start_time_seconds", NULL,
+		    (double)s->started_s);
 }
 
 void
@@ -107,15 +162,16 @@ gauges_status(struct gauges *g, int64_t now_s)
 		memory += d->memory;
 	}
 	for (i = 0; i < s->conditions.n; i++)
-		put(g, "", "condition", "kind", s->conditions.item[i], 1);
-	put(g, "runtime", "alloc_bytes", NULL, NULL, (double)anonymous);
-	put(g, "runtime", "sys_bytes", NULL, NULL, (double)memory);
+		put(g, "", "condition", s->conditions.item[i], 1);
+	put(g, "runtime", "alloc_bytes", NULL, (double)anonymous);
+	put(g, "runtime", "sys_bytes", NULL, (double)memory);
+	put_process(g);
 	if (s->disk_size > 0) {
-		put(g, "disk", "size_bytes", NULL, NULL, (double)s->disk_size);
-		put(g, "disk", "free_bytes", NULL, NULL, (double)s->disk_free);
+		put(g, "disk", "size_bytes", NULL, (double)s->disk_size);
+		put(g, "disk", "free_bytes", NULL, (double)s->disk_free);
 	}
 	if (s->cert_ends.sec != 0)
-		put(g, "agent", "tls.cert.expiry", NULL, NULL,
+		put(g, "agent", "tls.cert.expiry", NULL,
 		    (double)(gotime_ns(&s->cert_ends) / NS_PER_S - now_s));
 }
 
@@ -125,38 +181,17 @@ gauges_down(struct gauges *g)
 	size_t	i;
 
 	for (i = 0; i < g->agent.down.n; i++)
-		put(g, "state", "service_down", "service",
-		    g->agent.down.item[i], 1);
-}
-
-bool
-gauge_counts(const struct gauge *g)
-{
-	static const char *const	names[] = {
-		"daemon.log_dropped", "daemon.watchdog_restarts",
-		"dns.view_evictions", "limit.exceeded",
-		"proxy.denied", "proxy.failures",
-		"daemon.restarts", "serf_lan.coordinate_resets",
-		"serf_lan.dropped_members", "serf_lan.dropped_packets",
-		"serf_lan.dropped_streams", "serf_lan.member_overflows",
-		"serf_lan.stream_overflows", "serf_lan.undecrypted",
-		"stream.mirror_failures", "stream.mirror_responses"
-	};
-	size_t				i;
-
-	for (i = 0; i < NELEM(names); i++)
-		if (strcmp(g->name, names[i]) == 0)
-			return true;
-	return false;
+		put(g, "state", "service_down", g->agent.down.item[i], 1);
 }
 
 static int
 gauge_cmp(const void *a, const void *b)
 {
-	const struct gauge	*x = a, *y = b;
+	const struct series_name *x = &((const struct gauge *)a)->id;
+	const struct series_name *y = &((const struct gauge *)b)->id;
 	int			 c = strcmp(x->name, y->name);
 
-	return c != 0 ? c : strcmp(str_or(x->which, ""), str_or(y->which, ""));
+	return c != 0 ? c : strcmp(x->label[0].value, y->label[0].value);
 }
 
 void

@@ -9,17 +9,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "apid/metrics/table.h"
 #include "common/types/agent.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 
-/*
- * name: without the prefix, "raft.last_index".  label: NULL, or what it has
- * besides, as "daemon" where `which` is "rpcd".
- */
-struct gauge { char *name; const char *label, *which; double value; };
+struct gauge { struct series_name id; double value; };
 
 struct gauges {
+	const struct conf_agent	*conf;		/* selects the rows */
 	struct gauge		*gauge;
 	size_t			 n;
 	struct parent_status	 status;	/* has the daemons' names */
@@ -27,8 +25,10 @@ struct gauges {
 };
 
 void gauges_free(struct gauges *);
-/* Those of a list that are numbers. */
+/* Those of a list that are numbers and have a row in metric.def. */
 void gauges_stats(struct gauges *, const char *section, const struct strmap *);
+/* The local health in the LAN and the WAN pool. */
+void gauges_health(struct gauges *, const struct strmap *numbers);
 /* What `status` has: of each daemon, the disk, the certificates. */
 void gauges_status(struct gauges *, int64_t now_s);
 /*
@@ -36,8 +36,6 @@ void gauges_status(struct gauges *, int64_t now_s);
  * is nothing for programs that keep the last value that they heard.
  */
 void gauges_down(struct gauges *);
-/* Does it only ever grow while its daemon runs? */
-bool gauge_counts(const struct gauge *);
 void gauges_sort(struct gauges *);
 
 /*

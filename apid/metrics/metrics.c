@@ -19,6 +19,10 @@ metrics_init(struct metrics *m, size_t n, uint64_t now_ms)
 void
 metrics_free(struct metrics *m)
 {
+	for (size_t i = 0; i < m->n; i++) {
+		sample_clear(&m->series[i].last);
+		sample_clear(&m->series[i].now);
+	}
 	free(m->series);
 	memset(m, 0, sizeof(*m));
 }
@@ -36,24 +40,14 @@ metrics_turn(struct metrics *m, uint64_t now_ms)
 		/* Memory that was never written to takes none. */
 		if (m->series[i].total.count == 0)
 			continue;
+		sample_clear(&m->series[i].last);
+		m->series[i].last = m->series[i].now;
+		m->series[i].now = (struct sample){ 0 };
 		/* The last whole interval had no values at all. */
 		if (over > 1)
-			memset(&m->series[i].last, 0, sizeof(struct sample));
-		else
-			m->series[i].last = m->series[i].now;
-		memset(&m->series[i].now, 0, sizeof(struct sample));
+			sample_clear(&m->series[i].last);
 	}
 	m->start_ms += over * METRICS_INTERVAL_MS;
-}
-
-static void
-add(struct sample *s, double v)
-{
-	s->min = s->count == 0 || v < s->min ? v : s->min;
-	s->max = s->count == 0 || v > s->max ? v : s->max;
-	s->count++;
-	s->sum += v;
-	s->sum_squares += v * v;
 }
 
 void
@@ -62,8 +56,21 @@ metrics_add(struct metrics *m, size_t i, double value, uint64_t now_ms)
 	if (i >= m->n)
 		return;
 	metrics_turn(m, now_ms);
-	add(&m->series[i].now, value);
-	add(&m->series[i].total, value);
+	sample_add(&m->series[i].now, value, 1);
+	m->series[i].total.count++;
+	m->series[i].total.sum += value;
+}
+
+void
+metrics_merge(struct metrics *m, size_t i, const struct sample *s,
+    uint64_t now_ms)
+{
+	if (i >= m->n)
+		return;
+	metrics_turn(m, now_ms);
+	sample_merge(&m->series[i].now, s);
+	m->series[i].total.count += s->count;
+	m->series[i].total.sum += s->sum;
 }
 
 double
@@ -81,4 +88,24 @@ sample_stddev(const struct sample *s)
 		return 0;
 	v = (n * s->sum_squares - s->sum * s->sum) / (n * (n - 1));
 	return v > 0 ? sqrt(v) : 0;
+}
+
+static int
+compare_values(const void *a, const void *b)
+{
+	double	x = *(const double *)a, y = *(const double *)b;
+
+	return (x > y) - (x < y);
+}
+
+double
+sample_quantile(struct sample *s, double rank)
+{
+	struct doubles	*v = &s->values;
+	size_t		 below = (size_t)(rank * (double)v->n);
+
+	if (v->n == 0)
+		return NAN;
+	qsort(v->item, v->n, sizeof(*v->item), compare_values);
+	return v->item[(double)below < rank * (double)v->n ? below : below - 1];
 }

@@ -65,41 +65,45 @@ put_name(struct wbuf *w, const char *name)
 }
 
 static void
-put_value(struct wbuf *w, double value, const char *type)
+put_value(struct wbuf *w, enum metric_type type, double value, double rate)
 {
-	if (*type == 'c')
-		wb_printf(w, ":%.0f|%s", value, type);
+	if (type == TYPE_COUNTER)
+		wb_printf(w, ":%.0f|c", value);
 	else
-		wb_printf(w, ":%f|%s", value, type);
+		wb_printf(w, ":%f|%s", value, type == TYPE_SUMMARY ? "ms" : "g");
+	if (rate < 1)
+		wb_printf(w, "|@%.9f", rate);
 }
 
 static void
-put_tags(struct wbuf *w, const struct strs *tags, const char *label,
-    const char *value)
+put_tags(struct wbuf *w, const struct strs *tags, const struct series_name *id)
 {
 	size_t	i;
 
 	for (i = 0; i < tags->n; i++)
 		wb_printf(w, "%s%s", i == 0 ? "|#" : ",", tags->item[i]);
-	if (label != NULL)
-		wb_printf(w, "%s%s:%s", i == 0 ? "|#" : ",", label, value);
+	for (i = 0; i < id->nlabels; i++) {
+		wb_printf(w, "%s%s:", tags->n + i == 0 ? "|#" : ",",
+		    id->label[i].key);
+		put_name(w, id->label[i].value);
+	}
 }
 
 static void
 sink_put(struct statsd *t, struct sink *s, const char *name,
-    const char *label, const char *value, double v, const char *type)
+    const struct series_name *id, double v, double rate)
 {
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
 	put_name(&w, name);
-	if (label != NULL && !s->tags) {
+	for (size_t i = 0; i < id->nlabels && !s->tags; i++) {
 		wb_u8(&w, '.');
-		put_name(&w, value);
+		put_name(&w, id->label[i].value);
 	}
-	put_value(&w, v, type);
+	put_value(&w, id->row->type, v, rate);
 	if (s->tags)
-		put_tags(&w, &t->conf->tags, label, value);
+		put_tags(&w, &t->conf->tags, id);
 	else
 		wb_u8(&w, '\n');
 	if (s->tags || s->lines.len + w.len > DATAGRAM_MAX)
@@ -113,25 +117,29 @@ sink_put(struct statsd *t, struct sink *s, const char *name,
 }
 
 /*
- * label, value: or NULL.  The host's name is in the names of gauges alone, and
- * filters see it there; dogstatsd's have none.
+ * The host's name is in the names of gauges alone, and filters see it there;
+ * dogstatsd's have none.
  */
 void
-statsd_send(struct statsd *t, const char *tail, const char *label,
-    const char *value, double v, const char *type)
+statsd_send(struct statsd *t, const struct series_name *id, double v,
+    double rate)
 {
 	const struct conf_metrics	*m = t->conf;
+	enum metric_type		 type = id->row->type;
 	char				*name, *plain = NULL;
 	size_t				 i;
 
-	name = metrics_name(m, *type == 'g' ? m->host : NULL, tail);
+	if (metric_row_is_process(id->row))
+		return;
+	name = metrics_name(m, type == TYPE_GAUGE || type == TYPE_TOTAL ?
+	    m->host : NULL, id->name);
 	if (name == NULL)
 		return;
 	xasprintf(&plain, "%s%s%s", str_or(m->prefix, ""),
-	    str_empty(m->prefix) ? "" : ".", tail);
+	    str_empty(m->prefix) ? "" : ".", id->name);
 	for (i = 0; i < t->n; i++)
-		sink_put(t, &t->sink[i], t->sink[i].tags ? plain : name, label,
-		    value, v, type);
+		sink_put(t, &t->sink[i], t->sink[i].tags ? plain : name, id, v,
+		    rate);
 	free(plain);
 	free(name);
 }

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 
+#include "apid/metrics/table.h"
 #include "common/net/ev.h"
 #include "common/types/conf.h"
 
@@ -20,10 +21,9 @@ struct statsd *statsd_new(struct ev *, const struct conf_metrics *);
 void statsd_add_sink(struct statsd *, int fd, bool dogstatsd);
 /*
  * Sends one value to all destinations, unless the configured filters exclude
- * it.  name lacks the prefix.  label and label_value may both be NULL.  type is
- * "c" for a counter, "g" for a gauge or "ms" for a timer.
+ * it.  rate is the share of the metric's values that are sent, normally 1.
  */
-void statsd_send(struct statsd *, const char *name, const char *label,
-    const char *label_value, double value, const char *type);
+void statsd_send(struct statsd *, const struct series_name *, double value,
+    double rate);
 
 #endif

@@ -67,6 +67,7 @@ got_pool(enum call_status status, const char *error, const uint8_t *body,
 	    NULL, len, &pool);
 	gauges_stats(p->gauges, "serf_lan", &pool.stats);
 	gauges_stats(p->gauges, "serf_lan", &pool.numbers);
+	gauges_health(p->gauges, &pool.numbers);
 	schema_clear(&gossip_members_schema, &pool);
 	poll_call(p, PROC_CATALOGD, "Agent.Stats", &agent_stats_request_schema,
 	    &q, got_stats);
@@ -96,6 +97,7 @@ gauge_poll_start(struct apid *apid, const struct asker *asker,
 	p->apid = apid;
 	p->asker = asker;
 	p->gauges = xcalloc(1, sizeof(*p->gauges));
+	p->gauges->conf = &apid->agent;
 	p->fn = fn;
 	p->arg = arg;
 	poll_call(p, PROC_DISCOD, "Parent.Status", &empty_schema, &none,

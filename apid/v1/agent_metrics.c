@@ -2,16 +2,8 @@
  * /v1/agent/metrics: what apid counts, and what the other daemons say of
  * themselves, as Consul's JSON or in the text form that Prometheus reads.
  *
- *	consul.http.METHOD.PATH		ms from the request to its answer
- *	consul.http.answers		by class of status
- *	consul.client.rpc, .failed	calls to the servers, and those in vain
- *	consul.raft.*, consul.agent.*, consul.serf_lan.* ...	each number that
- *		agent/self shows under Stats
- *	consul.runtime.*, consul.daemon.*	memory and restarts
- *
- * docs/reference/metrics.md says what each is.
+ * common/privsep/metric.def lists them.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -20,11 +12,11 @@
 #include "apid/metrics/counters.h"
 #include "apid/metrics/gauges.h"
 #include "apid/metrics/metrics.h"
+#include "apid/metrics/prometheus.h"
 #include "apid/rpc/endless.h"
 #include "apid/rpc/gauge_poll.h"
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
-#include "common/base/utf8.h"
 #include "common/base/util.h"
 
 /* ---- as JSON ---- */
@@ -33,36 +25,58 @@ static void
 put_number(struct jw *jw, const char *key, double v)
 {
 	jw_key(jw, key);
-	if (v == (double)(int64_t)v)
+	if (v > -0x1p62 && v < 0x1p62 && v == (double)(int64_t)v)
 		jw_int(jw, (int64_t)v);
 	else
 		jw_double(jw, v);
 }
 
-static void
-put_label(struct jw *jw, const char *label, const char *value)
+/* Opens the object of a series.  Returns false if the series is left out. */
+static bool
+begin_series(struct jw *jw, const struct apid *a, const struct series_name *id)
 {
-	jw_key(jw, "Labels");
-	jw_obj(jw);
-	if (label != NULL) {
-		jw_key(jw, label);
-		jw_str(jw, value);
-	}
-	jw_end_obj(jw);
-}
+	char	*name;
 
-static void
-json_sample(struct jw *jw, const struct apid *a, const char *tail,
-    const char *class, const struct sample *s)
-{
-	char	*name = metrics_name(&a->http.metrics, NULL, tail);
-
-	if (name == NULL)
-		return;
+	if (metric_row_is_process(id->row) ||
+	    (name = metrics_name(&a->http.metrics, NULL, id->name)) == NULL)
+		return false;
 	jw_obj(jw);
 	jw_key(jw, "Name");
 	jw_str(jw, name);
 	free(name);
+	return true;
+}
+
+static void
+end_series(struct jw *jw, const struct series_name *id)
+{
+	jw_key(jw, "Labels");
+	jw_obj(jw);
+	for (size_t i = 0; i < id->nlabels; i++) {
+		jw_key(jw, id->label[i].key);
+		jw_str(jw, id->label[i].value);
+	}
+	jw_end_obj(jw);
+	jw_end_obj(jw);
+}
+
+struct json_list {
+	struct jw		*jw;
+	const struct apid	*apid;
+	enum metric_type	 type;
+};
+
+static void
+json_sample(const struct series_name *id, const struct series *series,
+    void *arg)
+{
+	const struct json_list	*list = arg;
+	const struct sample	*s = &series->last;
+	struct jw		*jw = list->jw;
+
+	if (id->row->type != list->type || s->count == 0 ||
+	    !begin_series(jw, list->apid, id))
+		return;
 	jw_key(jw, "Count");
 	jw_uint(jw, s->count);
 	put_number(jw, "Rate", s->sum / (METRICS_INTERVAL_MS / 1000));
@@ -71,27 +85,18 @@ json_sample(struct jw *jw, const struct apid *a, const char *tail,
 	put_number(jw, "Max", s->max);
 	put_number(jw, "Mean", sample_mean(s));
 	put_number(jw, "Stddev", sample_stddev(s));
-	put_label(jw, class != NULL ? "status" : NULL, class);
-	jw_end_obj(jw);
+	end_series(jw, id);
 }
 
 static void
-json_counters(struct jw *jw, const struct apid *a)
+json_samples(struct jw *jw, const struct apid *a, const char *key,
+    enum metric_type type)
 {
-	static const char *const calls[] = { "client.rpc", "client.rpc.failed" };
-	const struct metrics	*m = &a->counters->metrics;
-	const struct sample	*s;
-	size_t			 i;
+	struct json_list	list = { jw, a, type };
 
-	jw_key(jw, "Counters");
+	jw_key(jw, key);
 	jw_arr(jw);
-	for (i = 0; i < NELEM(calls); i++)
-		if ((s = &m->series[COUNT_CALLS + i].last)->count > 0)
-			json_sample(jw, a, calls[i], NULL, s);
-	for (i = 0; i < COUNT_CLASSES; i++)
-		if ((s = &m->series[COUNT_STATUS + i].last)->count > 0)
-			json_sample(jw, a, "http.answers", count_classes[i],
-			    s);
+	counters_each(a->counters, json_sample, &list);
 	jw_end_arr(jw);
 }
 
@@ -99,10 +104,9 @@ json_counters(struct jw *jw, const struct apid *a)
 static struct jw *
 json_summary(const struct request *r, const struct gauges *g)
 {
-	const struct metrics	*m = &r->apid->counters->metrics;
 	struct jw		*jw = json_of(r);
 	struct tm		 tm;
-	char			 when[40], *name;
+	char			 when[40];
 	time_t			 t;
 	size_t			 i;
 
@@ -116,137 +120,28 @@ json_summary(const struct request *r, const struct gauges *g)
 	jw_key(jw, "Gauges");
 	jw_arr(jw);
 	for (i = 0; i < g->n; i++) {
-		if ((name = metrics_name(&r->apid->http.metrics, NULL,
-		    g->gauge[i].name)) == NULL)
+		if (!begin_series(jw, r->apid, &g->gauge[i].id))
 			continue;
-		jw_obj(jw);
-		jw_key(jw, "Name");
-		jw_str(jw, name);
-		free(name);
 		put_number(jw, "Value", g->gauge[i].value);
-		put_label(jw, g->gauge[i].label, g->gauge[i].which);
-		jw_end_obj(jw);
+		end_series(jw, &g->gauge[i].id);
 	}
 	jw_end_arr(jw);
 	jw_key(jw, "Points");
 	jw_arr(jw);
 	jw_end_arr(jw);
-	json_counters(jw, r->apid);
-	jw_key(jw, "Samples");
-	jw_arr(jw);
-	for (i = COUNT_ROUTES; i < m->n; i++)
-		if (m->series[i].last.count > 0) {
-			name = metrics_route_name(r->apid->counters, i);
-			json_sample(jw, r->apid, name, NULL,
-			    &m->series[i].last);
-			free(name);
-		}
-	jw_end_arr(jw);
+	json_samples(jw, r->apid, "Counters", TYPE_COUNTER);
+	json_samples(jw, r->apid, "Samples", TYPE_SUMMARY);
 	jw_end_obj(jw);
 	return jw;
 }
 
 /* ---- for Prometheus ---- */
 
-/*
- * A name as it may be there, and its two lines of introduction.  NULL: it is
- * left out.
- */
-static char *
-introduce(struct wbuf *w, const struct apid *a, const char *dotted,
-    const char *type, bool said)
-{
-	char	*name = metrics_name(&a->http.metrics, NULL, dotted);
-	size_t	 i;
-
-	for (i = 0; name != NULL && name[i] != '\0'; i++)
-		if (strchr(".-/", name[i]) != NULL)
-			name[i] = '_';
-	if (name != NULL && !said)
-		wb_printf(w, "# HELP %s %s\n# TYPE %s %s\n", name, name, name,
-		    type);
-	return name;
-}
-
-/* Prometheus takes nothing at all of an answer with one bad name in it. */
-static void
-put_value_of_label(struct wbuf *w, const char *text)
-{
-	char	*good, *p;
-	size_t	 n;
-
-	good = utf8_dup(text, strlen(text), &n);
-	for (p = good; *p != '\0'; p++) {
-		if (*p == '"' || *p == '\\' || *p == '\n')
-			wb_u8(w, '\\');
-		wb_u8(w, *p == '\n' ? 'n' : (uint8_t)*p);
-	}
-	free(good);
-}
-
-static void
-text_gauges(struct wbuf *w, const struct apid *a, const struct gauges *g)
-{
-	const struct gauge	*x;
-	char			*name;
-	size_t			 i;
-
-	for (i = 0; i < g->n; i++) {
-		x = &g->gauge[i];
-		name = introduce(w, a, x->name, gauge_counts(x) ? "counter" :
-		    "gauge", i > 0 &&
-		    strcmp(x->name, g->gauge[i - 1].name) == 0);
-		if (name == NULL)
-			continue;
-		wb_str(w, name);
-		if (x->label != NULL) {
-			wb_printf(w, "{%s=\"", x->label);
-			put_value_of_label(w, x->which);
-			wb_str(w, "\"}");
-		}
-		wb_printf(w, " %.17g\n", x->value);
-		free(name);
-	}
-}
-
 static void
 reply_as_text(struct request *r, const struct gauges *g)
 {
-	const struct metrics	*m = &r->apid->counters->metrics;
-	struct wbuf		*w = &r->answer;
-	const struct sample	*s;
-	char			*name, *dotted;
-	size_t			 i;
-
-	for (i = COUNT_ROUTES; i < m->n; i++) {
-		s = &m->series[i].total;
-		if (s->count == 0)
-			continue;
-		dotted = metrics_route_name(r->apid->counters, i);
-		name = introduce(w, r->apid, dotted, "summary", false);
-		if (name != NULL)
-			wb_printf(w, "%s_sum %.17g\n%s_count %" PRIu64 "\n",
-			    name, s->sum, name, s->count);
-		free(name);
-		free(dotted);
-	}
-	for (i = 0; i < COUNT_CLASSES; i++) {
-		name = introduce(w, r->apid, "http.answers", "counter", i > 0);
-		if (name != NULL)
-			wb_printf(w, "%s{status=\"%s\"} %" PRIu64 "\n", name,
-			    count_classes[i],
-			    m->series[COUNT_STATUS + i].total.count);
-		free(name);
-	}
-	for (i = 0; i < 2; i++) {
-		name = introduce(w, r->apid, i == 0 ? "client.rpc" :
-		    "client.rpc.failed", "counter", false);
-		if (name != NULL)
-			wb_printf(w, "%s %" PRIu64 "\n", name,
-			    m->series[COUNT_CALLS + i].total.count);
-		free(name);
-	}
-	text_gauges(w, r->apid, g);
+	prometheus_write(&r->answer, &r->apid->http.metrics, r->apid->counters,
+	    g);
 	r->type = "text/plain; version=0.0.4; charset=utf-8";
 	reply_empty(r, 200);
 }
@@ -267,13 +162,12 @@ wants_text(const struct request *r)
 	    strstr(accept, "version=0.0.4") != NULL;
 }
 
-/* Adds what only a client of the API gets, and closes a finished interval. */
+/* Adds what only a client of the API gets. */
 static void
-complete(struct apid *a, struct gauges *g)
+complete(struct gauges *g)
 {
 	gauges_down(g);
 	gauges_sort(g);
-	metrics_turn(&a->counters->metrics, ev_now(a->ev));
 }
 
 static void
@@ -282,7 +176,7 @@ reply_gauges(struct gauges *g, void *arg)
 	struct request	*r = arg;
 
 	request_on_cancel(r, NULL, NULL);
-	complete(r->apid, g);
+	complete(g);
 	if (wants_text(r))
 		reply_as_text(r, g);
 	else
@@ -335,7 +229,7 @@ stream_gauges(struct gauges *g, void *arg)
 	size_t			 len;
 
 	s->poll = NULL;
-	complete(r->apid, g);
+	complete(g);
 	jw = json_summary(r, g);
 	text = jw_text(jw, &len);
 	wb_bytes(&s->body.out, text, len);

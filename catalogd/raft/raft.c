@@ -14,6 +14,7 @@
 #include "catalogd/raft/raft_recover.h"
 #include "common/base/log.h"
 #include "common/net/writer.h"
+#include "common/privsep/metric.h"
 
 /* A write that takes this long is stalled.  A slow disk stays well below. */
 #define STALL_MS	3000
@@ -106,6 +107,7 @@ log_state(struct replica *r)
 		return;
 	log_info("raft: %s in term %llu", names[state],
 	    (unsigned long long)rcore_term(r->core));
+	replica_metrics_state(&r->metrics, r->state, state, ev_now(r->ev));
 	r->state = state;
 }
 
@@ -347,6 +349,10 @@ replica_on_timeout(void *arg)
 
 	if (!r->running)
 		return;
+	/* A candidate's timeout starts another election. */
+	if (rcore_state(r->core) == RCORE_CANDIDATE &&
+	    ev_now(r->ev) >= rcore_timeout(r->core))
+		metric_count(METRIC_RAFT_CANDIDATE);
 	rcore_tick(r->core, ev_now(r->ev));
 	/* Proposals that waited for a transfer which has failed. */
 	rcore_flush(r->core, ev_now(r->ev));
@@ -362,6 +368,7 @@ replica_propose(struct replica *r, const uint8_t *p, size_t len, void *tag)
 	if (!r->running || len > REPLICA_ENTRY_MAX ||
 	    rcore_propose(r->core, p, len, tag) == -1)
 		return -1;
+	metric_count(METRIC_RAFT_APPLY);
 	ev_job_set(r->turn);
 	return 0;
 }
@@ -563,6 +570,13 @@ replica_last_contact(const struct replica *r, uint64_t *ms)
 		heard = r->behind_ms;
 	*ms = ev_now(r->ev) - heard;
 	return true;
+}
+
+void
+replica_sample_contact(const struct replica *r)
+{
+	if (r->running)
+		replica_metrics_contact(&r->metrics, r->core, ev_now(r->ev));
 }
 
 void

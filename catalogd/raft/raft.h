@@ -22,6 +22,7 @@
  *	raft_start.c	how a server begins, and its end
  *	raft_snapshot.c	when a snapshot is written, sent or installed
  *	raft_level.c	keeps older versions away from newer data
+ *	raft_metrics.c	counts elections and times commits
  *	raft_recover.c	going on by peers.json without a quorum
  *	raft_look.c	what a stopped server has
  *	raft_core*.c	the consensus, pure, around libraft's core
@@ -252,6 +253,8 @@ bool replica_current(const struct replica *);
 bool replica_lagging(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */
 bool replica_last_contact(const struct replica *, uint64_t *ms);
+/* On the leader, adds the silence of each other voter to the metrics. */
+void replica_sample_contact(const struct replica *);
 
 /* Returns the last downgrade for which this server's files are ready, or 0. */
 uint64_t replica_downgraded(const struct replica *);

@@ -9,6 +9,7 @@
 #include "catalogd/raft/raft_core.h"
 #include "catalogd/raft/raft_disk.h"
 #include "catalogd/raft/raft_conns.h"
+#include "catalogd/raft/raft_metrics.h"
 
 struct incoming;
 
@@ -52,6 +53,8 @@ struct replica {
 	uint64_t	 busy_ns;	/* applying, minus the time between */
 	uint64_t	 applied_ns;	/* when the last entry was done */
 	uint64_t	 behind_ms;	/* since when entries wait; 0: none */
+
+	struct replica_metrics metrics;
 
 	/* raft_level.c */
 	struct replica_level snap_level, taking_level;

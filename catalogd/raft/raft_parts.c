@@ -91,6 +91,8 @@ core_append(const struct log_entry *e, size_t n, void *arg)
 {
 	struct replica *r = arg;
 
+	if (rcore_state(r->core) == RCORE_LEADER)
+		replica_metrics_append(&r->metrics, e[n - 1].index, n);
 	if (disk_in_memory(r->disk)) {
 		r->mem_last = e[n - 1].index;
 		return;
@@ -123,6 +125,7 @@ core_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 
 	if (len == 0)
 		r->conf_index = index;	/* perhaps a membership */
+	replica_metrics_committed(&r->metrics, index);
 	r->ops.apply(index, p, len, tag, r->ops.arg);
 	pause_if_busy(r, start_ns);
 }

@@ -155,6 +155,7 @@ on_persisted(uint64_t index, void *arg)
 		r->meta.flags |= META_HAS_LOG;
 		disk_meta_write(r->disk, &r->meta);
 	}
+	replica_metrics_stored(&r->metrics, index);
 	rcore_persisted(r->core, ev_now(r->ev), index);
 	replica_settle(r);
 }

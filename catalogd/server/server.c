@@ -402,6 +402,7 @@ server_report(const struct server *srv, struct loop_report *report)
 		replica_stats(srv->replica, &st);
 		loop_report_limit(report, "servers", st.servers,
 		    REPLICA_SERVERS_MAX, 0);
+		replica_sample_contact(srv->replica);
 		quorum_check(srv);
 		lease_check_report(srv);
 	}

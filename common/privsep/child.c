@@ -36,6 +36,7 @@
 #include "common/net/writer.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/metric.h"
 #include "common/privsep/sandbox_omit.h"
 
 #define TRIM_MS		1000	/* one burst, one walk over the heap */
@@ -505,6 +506,7 @@ on_ping(struct child *c)
 
 	if (c->ops->report != NULL)
 		c->ops->report(&r, c->arg);
+	metric_take(&r.metrics);
 	conditions_sweep(ev_hrtime() / NS_PER_MS);
 	send_conditions(c);
 	ipc_send_schema(c->parent, IMSG_PONG, 0, &loop_report_schema, &r);

@@ -1,22 +1,82 @@
 /*
  * Collecting a process's figures.  See loop_report.h.
  */
+#include <poll.h>
+#include <sys/resource.h>
+#include <time.h>
+
 #include "common/base/duration.h"
 #include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/metric.h"
 
 #define PEAK_MS	3600000
+#define FD_BLOCK 256	/* descriptors that one poll() examines */
+
+static uint64_t
+max_files(void)
+{
+	struct rlimit	rl;
+
+	return getrlimit(RLIMIT_NOFILE, &rl) == -1 ? 0 : rl.rlim_cur;
+}
+
+/*
+ * Counts the open descriptors without /proc, which the sandbox hides.  New ones
+ * get the lowest free number, so the search ends at the first unused block
+ * above those that were ever in use.
+ */
+static uint64_t
+open_files(uint64_t limit)
+{
+	static uint64_t	highest;
+	struct pollfd	fds[FD_BLOCK];
+	uint64_t	total = 0, before;
+	nfds_t		i, n;
+
+	for (uint64_t first = 0; first < limit; first += FD_BLOCK) {
+		for (n = 0; n < FD_BLOCK && first + n < limit; n++)
+			fds[n] = (struct pollfd){ .fd = (int)(first + n) };
+		if (poll(fds, n, 0) == -1)
+			break;
+		before = total;
+		for (i = 0; i < n; i++)
+			total += (fds[i].revents & POLLNVAL) == 0;
+		if (first > highest && total == before)
+			break;
+		if (first > highest)
+			highest = first;
+	}
+	return total;
+}
+
+static void
+count_cpu_time(void)
+{
+	static double	counted_s;
+	struct timespec	ts;
+	double		used_s;
+
+	if (clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ts) == -1)
+		return;
+	used_s = (double)ts.tv_sec + (double)ts.tv_nsec / NS_PER_S;
+	metric_add(METRIC_CPU, 0, used_s - counted_s, 1);
+	counted_s = used_s;
+}
 
 struct loop_report
 loop_report_take(struct ev *ev)
 {
 	struct writer_load	disk = writer_take_load();
+	uint64_t		limit = max_files();
 
 	log_report_dropped();
+	count_cpu_time();
 	return (struct loop_report){
+		.open_files = open_files(limit), .max_files = limit,
 		.longest_turn = (int64_t)ev_take_longest_turn(ev),
 		.longest_write = (int64_t)disk.longest_us * 1000,
 		.disk_wait = (int64_t)disk.waiting_ms * NS_PER_MS,

@@ -8,6 +8,7 @@
 #include "common/types/dns_name.h"
 #include "common/types/rpc.h"
 #include "common/schema/schema.h"
+#include "common/types/sample.h"
 
 /* SETUP: who this child is and what it may do. */
 #define MSG_SETUP(F, T)							\
@@ -201,6 +202,9 @@ enum members_extent {
 	F(T, DUR, , longest_write, "longest_write", 0, NULL)		\
 	F(T, DUR, , disk_wait, "disk_wait", 0, NULL) /* oldest write */	\
 	F(T, LIST, limit_use, limits, "limits", 0, NULL)		\
+	F(T, STRUCT, metric_report, metrics, "metrics", 0, NULL)	\
+	F(T, UINT, , open_files, "open_files", 0, NULL)			\
+	F(T, UINT, , max_files, "max_files", 0, NULL)			\
 	F(T, UINT, , log_dropped, "log_dropped", 0, NULL) /* lines */
 SCHEMA_DECLARE(loop_report, LOOP_REPORT)
 
@@ -216,6 +220,10 @@ SCHEMA_DECLARE(loop_report, LOOP_REPORT)
 	F(T, UINT, , memory, "Memory", 0, NULL)	/* PSS, bytes */	\
 	F(T, UINT, , anonymous, "Anonymous", 0, NULL) /* bytes */	\
 	F(T, UINT, , cpu, "CPU", 0, NULL)	/* used so far, ns */	\
+	/* These three are only for the metrics. */			\
+	F(T, UINT, , mapped, "mapped", S_NOJSON, NULL)	/* bytes */	\
+	F(T, UINT, , open_files, "open_files", S_NOJSON, NULL)		\
+	F(T, UINT, , max_files, "max_files", S_NOJSON, NULL)		\
 	/* the longest of the last minute */				\
 	F(T, DUR, , loop_lag, "LoopLag", 0, NULL)			\
 	F(T, DUR, , sync_latency, "SyncLatency", 0, NULL)		\
@@ -229,6 +237,7 @@ SCHEMA_DECLARE(daemon_status, DAEMON_STATUS)
 	F(T, LIST, daemon_status, daemons, "Daemons", S_EMPTY, NULL)	\
 	F(T, STR, , version, "Version", 0, NULL)			\
 	F(T, DUR, , uptime, "Uptime", 0, NULL)				\
+	F(T, INT, , started_s, "started", S_NOJSON, NULL) /* Unix time */ \
 	F(T, STRS, , certificates, "Certificates", S_EMPTY, NULL)	\
 					/* over, or within 30 days */	\
 	F(T, TIME, , cert_ends, "CertificateEnds", S_OMIT, NULL)	\

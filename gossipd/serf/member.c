@@ -13,6 +13,7 @@
 #define RETRY_S 30	/* between two tries of a failed member */
 #define HEALING_NS	(15 * NS_PER_S)	/* after a cut, failed members are */
 #define HEALING_PER_S	3		/* tried so often by all together */
+#define FLAP_MS		60000	/* a failure that ends this soon is a flap */
 
 /* ---- members ---- */
 
@@ -321,6 +322,9 @@ on_joined(struct serf *s, struct ident *id)
 		s->count[MEMBER_NONE]++;
 		m->ltime = 0;
 	}
+	if (m->status == MEMBER_FAILED && !m->prune &&
+	    s->now / NS_PER_MS - m->at_ms < FLAP_MS)
+		swim_observe(s->swim, METRIC_MEMBER_FLAP, 1);
 	set_identity(s, m, id);
 	set_status(s, m, MEMBER_ALIVE);
 	if ((x = intent_find(s, ident_name_span(id))) != NULL) {

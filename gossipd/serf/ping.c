@@ -114,15 +114,18 @@ serf_coord_heard(struct serf *s, const struct ident *id, uint64_t rtt_ns,
     struct span payload)
 {
 	struct peer_coord	*p;
-	struct coord		 c;
+	struct coord		 c, before;
 
 	if (serf_member_find(s, ident_name_span(id)) == NULL ||
 	    !decode(payload, &c))
 		return;
 	p = peer_at(s, id->num);
+	before = *coord_self_at(s->coord);
 	if (coord_self_update(s->coord, &p->filter, &c,
 	    (double)rtt_ns / NS_PER_S) == -1)
 		return;
+	swim_observe(s->swim, METRIC_COORDINATE,
+	    coord_distance(&before, coord_self_at(s->coord)) * 1000);
 	p->at = c;
 	p->known = true;
 	encode(coord_self_at(s->coord), &s->ack);

@@ -105,6 +105,7 @@ on_user(void *arg, const uint8_t *p, size_t n)
 
 	if (n == 0)
 		return;
+	swim_observe(s->swim, METRIC_SERF_RECEIVED, (double)n);
 	switch (p[0]) {
 	case SF_LEAVE:
 	case SF_JOIN:

@@ -34,12 +34,14 @@ probe_drop(struct swim *s)
 }
 
 static void
-probe_end(struct swim *s, int delta)
+probe_end(struct swim *s, uint64_t now, int delta)
 {
 	int		 health = (int)s->health + delta;
 	int		 max = (int)s->conf.awareness_max - 1;
 
 	s->health = (unsigned)(health < 0 ? 0 : health > max ? max : health);
+	swim_observe(s, METRIC_PROBE,
+	    (double)(now - s->probe.start) / NS_PER_MS);
 	probe_drop(s);
 }
 
@@ -146,6 +148,8 @@ probe_start(struct swim *s, uint64_t now)
 
 	if ((v = next_target(s, now)) == NULL)
 		return;
+	if (s->health > 0)
+		swim_observe(s, METRIC_DEGRADED_PROBE, 1);
 	p->phase = PROBE_DIRECT;
 	p->id = ident_ref(v->id);
 	p->inc = v->inc;
@@ -239,7 +243,7 @@ probe_fail(struct swim *s, uint64_t now)
 		swim_tell(s, now, SWIM_WARN, "member %s: answers by TCP but "
 		    "not by UDP: is UDP blocked?", ident_name(p->id));
 		swim_path_probed(s, p->id, false);
-		probe_end(s, -1);
+		probe_end(s, now, -1);
 		return;
 	}
 	if (p->want_nacks > 0)
@@ -256,7 +260,7 @@ probe_fail(struct swim *s, uint64_t now)
 		c.node = ident_name_span(v->id);
 		swim_suspect(s, now, &c, why);
 	}
-	probe_end(s, delta);
+	probe_end(s, now, delta);
 }
 
 /*
@@ -431,7 +435,7 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 			s->ops.ack_read(s->arg, p->id, now - p->start,
 			    ack.payload);
 		swim_path_probed(s, p->id, p->phase == PROBE_DIRECT);
-		probe_end(s, -1);
+		probe_end(s, now, -1);
 		return;
 	}
 	swim_path_acked(s, now, &ack);

@@ -34,8 +34,19 @@ take_broadcasts(struct swim *s, size_t used)
 }
 
 static void
+observe_user_parts(const struct swim *s)
+{
+	const uint8_t	*part = s->parts.body.p;
+
+	for (unsigned i = 0; i < s->parts.n; part += s->parts.len[i++])
+		if (part[0] == ML_USER)
+			swim_observe(s, METRIC_SERF_SENT, s->parts.len[i] - 1);
+}
+
+static void
 send_parts(struct swim *s, const struct gaddr *to, bool crc)
 {
+	observe_user_parts(s);
 	wb_reset(&s->packet);
 	compound_encode(&s->parts, &s->packet);
 	s->ops.send(s->arg, to, crc, s->packet.p, s->packet.len);

@@ -213,6 +213,7 @@ alive_apply(struct swim *s, uint64_t now, struct sview *v,
 	if (!s->quiet)
 		swim_queue_alive(s, v);
 	note_alive(s, now, v);
+	swim_observe(s, METRIC_MSG_ALIVE, 1);
 	swim_set_state(s, now, v, SWIM_ALIVE);
 	if (old == SWIM_DEAD || old == SWIM_LEFT)
 		s->ops.changed(s->arg, SWIM_JOIN, id);
@@ -378,6 +379,7 @@ swim_suspect(struct swim *s, uint64_t now, const struct ml_claim *c,
 	v->inc = c->inc;
 	swim_tell(s, now, SWIM_INFO, "member %s: alive -> suspect: %s",
 	    ident_name(v->id), why);
+	swim_observe(s, METRIC_MSG_SUSPECT, 1);
 	swim_set_state(s, now, v, SWIM_SUSPECT);
 	suspicion_start(s, now, v->id->num, c->from);
 	if (s->ops.suspicion != NULL)
@@ -434,6 +436,7 @@ swim_dead(struct swim *s, uint64_t now, const struct ml_claim *c,
 	suspicion_cancel(s, v);
 	swim_queue_claim(s, ML_DEAD, v->id->num, c, self);
 	v->inc = c->inc;
+	swim_observe(s, METRIC_MSG_DEAD, 1);
 	swim_set_state(s, now, v, left ? SWIM_LEFT : SWIM_DEAD);
 	s->ops.changed(s->arg, SWIM_LEAVE, v->id);
 }

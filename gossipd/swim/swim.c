@@ -464,6 +464,24 @@ forgive_stall(struct swim *s, uint64_t now)
 }
 
 void
+swim_observe(const struct swim *s, enum metric id, double value)
+{
+	if (s->conf.observe != NULL)
+		s->conf.observe(id, value);
+}
+
+static void
+gossip_timed(struct swim *s, uint64_t now)
+{
+	uint64_t	start = s->conf.clock_ns != NULL ? s->conf.clock_ns() : 0;
+
+	swim_gossip(s, now);
+	if (s->conf.clock_ns != NULL)
+		swim_observe(s, METRIC_GOSSIP,
+		    (double)(s->conf.clock_ns() - start) / NS_PER_MS);
+}
+
+void
 swim_tick(struct swim *s, uint64_t now)
 {
 	struct sview	*v;
@@ -478,7 +496,7 @@ swim_tick(struct swim *s, uint64_t now)
 	swim_claim_tick(s, now);
 	swim_probe_tick(s, now);
 	if (now >= s->gossip_at && !bcast_empty(s->bcast)) {
-		swim_gossip(s, now);
+		gossip_timed(s, now);
 		s->gossip_at = now + s->conf.gossip_interval_ns;
 	}
 	if (now >= s->pushpull_at) {

@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "common/base/util.h"
+#include "common/privsep/metric.h"
 #include "gossipd/swim/bcast.h"
 #include "gossipd/swim/ident.h"
 
@@ -60,6 +61,10 @@ struct swim_conf {
 	int64_t		(*wall_ms)(void);
 	/* Returns the largest packet that the route carries whole; or NULL. */
 	size_t		(*route_max)(const struct gaddr *);
+	/* Records a value of a metric; or NULL. */
+	void		(*observe)(enum metric, double);
+	/* Returns a precise time, only for observe(); or NULL. */
+	uint64_t	(*clock_ns)(void);
 };
 /* memberlist's LAN values, with the reclaim time that Consul sets. */
 extern const struct swim_conf swim_conf_lan;
@@ -179,6 +184,8 @@ const char *swim_merge(struct swim *, uint64_t now, const uint8_t *, size_t);
  */
 bool swim_sender_is_behind(const struct swim *, struct span name);
 
+/* Records a value of a metric. */
+void swim_observe(const struct swim *, enum metric, double);
 /* Logs a line. */
 void swim_note(struct swim *, enum swim_note, const char *, ...)
     __attribute__((format(printf, 3, 4)));

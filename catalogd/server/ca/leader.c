@@ -8,6 +8,7 @@
  * datacenter gets its root from the primary: secondary.c.
  */
 #include <bsd/string.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -447,4 +448,33 @@ ca_lead_free(struct server *srv)
 	}
 	free(srv->ca_lead);
 	srv->ca_lead = NULL;
+}
+
+static void
+put_expiry(struct strmap *m, const char *name, const char *cert)
+{
+	struct ca_facts	facts;
+	char		text[64];
+
+	if (cert == NULL || ca_look(cert, &facts, text, sizeof(text)) == -1)
+		return;
+	(void)snprintf(text, sizeof(text), "%lld",
+	    (long long)(facts.to_s - ev_wall_ns() / NS_PER_S));
+	strmap_put(m, name, text);
+}
+
+void
+ca_metrics(const struct server *srv, struct strmap *m)
+{
+	struct ca_now	ca;
+	struct reply	r = { 0 };
+
+	if (!server_established(srv))
+		return;
+	if (ca_open(srv, &ca, &r)) {
+		put_expiry(m, "mesh.active-root-ca.expiry", ca.root->cert);
+		put_expiry(m, "mesh.active-signing-ca.expiry", ca.signer.cert);
+	}
+	ca_close(&ca);
+	reply_clear(&r);
 }

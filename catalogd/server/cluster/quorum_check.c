@@ -44,18 +44,34 @@ is_healthy(const struct server *srv, const struct replica_server *s)
 	    membership_healthy(srv, s, &since_ns);
 }
 
+struct quorum_health
+quorum_health(const struct server *srv)
+{
+	struct replica_server	s[REPLICA_SERVERS_MAX];
+	size_t			i, n = replica_servers(srv->replica, s, NELEM(s));
+	struct quorum_health	q = { .healthy = true };
+	int			healthy = 0;
+
+	for (i = 0; i < n; i++) {
+		q.voters += s[i].voter;
+		if (is_healthy(srv, &s[i]))
+			healthy += s[i].voter;
+		else
+			q.healthy = false;
+	}
+	if (healthy > q.voters / 2)
+		q.tolerance = healthy - q.voters / 2 - 1;
+	return q;
+}
+
 static void
 check_peers(const struct server *srv)
 {
 	struct replica_server	s[REPLICA_SERVERS_MAX];
 	size_t			i, n = replica_servers(srv->replica, s, NELEM(s));
-	int			voters = 0, healthy = 0, tolerance;
+	struct quorum_health	q = quorum_health(srv);
+	int			tolerance = q.tolerance;
 
-	for (i = 0; i < n; i++) {
-		voters += s[i].voter;
-		healthy += s[i].voter && is_healthy(srv, &s[i]);
-	}
-	tolerance = healthy > voters / 2 ? healthy - voters / 2 - 1 : 0;
 	for (i = 0; i < n; i++)
 		if (!is_healthy(srv, &s[i]))
 			report_unhealthy(srv, &s[i], tolerance);
@@ -66,7 +82,7 @@ check_peers(const struct server *srv)
 		    n == 1 ? "" : "s",
 		    (unsigned long long)srv->agent.bootstrap_expect, tolerance,
 		    tolerance == 1 ? "" : "s");
-	else if (voters == 2)
+	else if (q.voters == 2)
 		condition_set(CONDITION_TWO_VOTERS, "",
 		    "The Raft configuration has two voters.");
 }

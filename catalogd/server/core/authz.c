@@ -15,6 +15,7 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
 #include "common/pki/ticket.h"
+#include "common/privsep/metric.h"
 #include "common/types/errors.h"
 
 static const char denied[] = ERR_PERMISSION_DENIED;
@@ -122,9 +123,11 @@ find_rights(struct server_call *c, const char *secret, const struct acl **acl,
 {
 	struct rights *rights = c->srv->rights;
 	const char *why;
+	uint64_t start_ns = ev_hrtime();
 
 	switch (rights_find(rights, secret, acl, &why)) {
 	case RIGHTS_KNOWN:
+		metric_time(METRIC_ACL_RESOLVE, 0, start_ns);
 		return true;
 	case RIGHTS_ASKING:
 		c->judging = rights_wait(rights, secret, on_rights, c);

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
+#include "common/privsep/metric.h"
 #include "common/query/query_wait.h"
 #include "common/types/errors.h"
 
@@ -49,6 +50,31 @@ call_free(struct server_call *c)
 	free(c);
 }
 
+static void
+time_write(const struct server_call *c)
+{
+	switch (c->method->id) {
+	case METHOD_catalog_deregister:
+		metric_time(METRIC_CATALOG_DEREGISTER, 0, c->write_ns);
+		break;
+	case METHOD_catalog_register:
+		metric_time(METRIC_CATALOG_REGISTER, 0, c->write_ns);
+		break;
+	case METHOD_kvs_apply:
+	case METHOD_kvs_apply_ttl:
+		metric_time(METRIC_KVS_APPLY, 0, c->write_ns);
+		break;
+	case METHOD_session_apply:
+		metric_time(METRIC_SESSION_APPLY, 0, c->write_ns);
+		break;
+	case METHOD_txn_apply:
+		metric_time(METRIC_TXN_APPLY, 0, c->write_ns);
+		break;
+	default:
+		break;
+	}
+}
+
 /* Ends the call with this reply, which is freed. */
 void
 call_end(struct server_call *c, struct reply *r)
@@ -61,6 +87,8 @@ call_end(struct server_call *c, struct reply *r)
 		reply_error(r, ERR_RESPONSE_TOO_LARGE " (limit: %zu bytes); "
 		    "request less data, or raise limits.response_max_size on "
 		    "the servers", room_result_max(srv));
+	if (c->write_ns != 0)
+		time_write(c);
 	call_free(c);
 	if (fn != NULL && r->error != NULL)
 		fn(CALL_ERROR, r->error, NULL, 0, arg);

@@ -86,6 +86,7 @@ struct server_call {
 	bool			 handed_over;	/* the leader stepped down */
 	uint64_t		 confirm;	/* from replica_confirm() */
 	char			*last_error;	/* sent if the hold time ends */
+	uint64_t		 write_ns;	/* when its write ran, or 0 */
 
 	/* Large results; see result.c. */
 	bool			 slow;		/* it uses QUEUE_SLOW */

@@ -42,6 +42,7 @@
 #include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/entries/config_entry.h"
+#include "common/privsep/metric.h"
 #include "common/query/query_wait.h"
 #include "common/query/scope.h"
 #include "common/types/errors.h"
@@ -412,6 +413,7 @@ run_read(struct server_call *c, struct reply *r)
 	d.acl = r->rows ? r->acl : NULL;
 	memset(&meta, 0, sizeof(meta));
 	if (m->depends != NULL) {
+		metric_add(METRIC_RPC_QUERY, 0, 1, first ? 1 : 0);
 		m->depends(srv, c->req, &d);
 		if (d.index == 0)
 			d.index = 1;
@@ -454,6 +456,7 @@ run_write(struct server_call *c, struct reply *r)
 	uint8_t room[ENTRY_USUAL];
 	struct wbuf entry;
 
+	c->write_ns = c->write_ns != 0 ? c->write_ns : ev_hrtime();
 	if (!disk_accepts_writes(srv, r)) {
 		call_end(c, r);
 		return;

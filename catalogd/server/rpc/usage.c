@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/usage.h"
@@ -55,12 +56,40 @@ see_service(const char *name, void *arg)
 }
 
 static void
-put(struct agent_stats *st, const char *key, size_t n)
+put(struct agent_stats *st, const char *key, uint64_t n)
 {
 	char	text[24];
 
-	snprintf(text, sizeof(text), "%zu", n);
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)n);
 	strmap_put(&st->numbers, key, text);
+}
+
+/*
+ * Only the leader knows the health of the servers.  But without a leader, every
+ * server knows that the cluster is unhealthy.
+ */
+static void
+put_autopilot(const struct server *srv, struct agent_stats *st, bool has_leader)
+{
+	struct quorum_health	q = { 0 };
+
+	if (server_established(srv))
+		q = quorum_health(srv);
+	else if (has_leader)
+		return;
+	put(st, "autopilot.healthy", q.healthy);
+	put(st, "autopilot.failure_tolerance", (size_t)q.tolerance);
+}
+
+static size_t
+blocked_calls(const struct server *srv)
+{
+	const struct server_call	*c;
+	size_t				 n = 0;
+
+	TAILQ_FOREACH(c, &srv->list[CALL_BLOCKED], entry)
+		n++;
+	return n;
 }
 
 void
@@ -68,9 +97,18 @@ server_usage(const struct server *srv, struct agent_stats *st)
 {
 	struct usage		u = { .store = srv->store, .down = &st->down };
 	struct replica_server	leader;
+	struct replica_stats	raft;
+	bool			has_leader = false;
 
-	put(st, "raft.has_leader", srv->replica != NULL &&
-	    replica_leader(srv->replica, &leader));
+	if (srv->replica != NULL) {
+		has_leader = replica_leader(srv->replica, &leader);
+		replica_stats(srv->replica, &raft);
+		put(st, "raft.last_index", raft.last_index);
+		put_autopilot(srv, st, has_leader);
+	}
+	put(st, "raft.has_leader", has_leader);
+	put(st, "server.isLeader", server_established(srv));
+	put(st, "rpc.queries_blocking", blocked_calls(srv));
 	if (!server_established(srv))
 		return;
 	store_each_name(srv->store, see_service, &u);

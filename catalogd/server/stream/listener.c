@@ -314,6 +314,8 @@ listener_metrics(const struct server *srv, struct strmap *m)
 
 	put_metric(m, "stream.connections", srv->listener->nconns);
 	put_metric(m, "stream.subscriptions", topics->nsubscribers);
+	put_metric(m, "grpc.server.connections", srv->listener->nconns);
+	put_metric(m, "grpc.server.streams", topics->nsubscribers);
 	put_metric(m, "stream.memory_bytes", topics->memory);
 	put_metric(m, "stream.overflows", topics->overflows);
 	put_metric(m, "stream.refused", srv->listener->refused);
