@@ -117,14 +117,10 @@ on_start(struct child *c, void *arg)
 
 	calls_link(retry_calls(a->retry, PROC_DISCOD), child_parent(c));
 	for (i = 0; i < st->nsockets; i++)
-		if (st->socket[i].kind == SOCK_STATSD ||
-		    st->socket[i].kind == SOCK_DOGSTATSD)
-			telemetry_to(a, st->socket[i].fd,
-			    st->socket[i].kind == SOCK_DOGSTATSD);
-		else if (listener_open(a, st->socket[i].fd, st->socket[i].kind)
-		    == -1)
+		if (listener_open(a, st->socket[i].fd, st->socket[i].kind) == -1)
 			fatalx("cannot start the HTTP server");
 	forget_key(a);
+	telemetry_start(a);
 }
 
 static void
@@ -151,6 +147,8 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 		monitor_line(a, m->body, m->len);
 	if (m->type == IMSG_METRICS)
 		on_metrics(a, m);
+	if (m->type == IMSG_COLLECTOR || m->type == IMSG_COLLECTOR_ERR)
+		telemetry_collector(a, m);
 	if (m->type == IMSG_ANSWER && calls != NULL)
 		(void)calls_answer(calls, m);	/* drops late answers */
 }

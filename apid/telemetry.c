@@ -1,6 +1,9 @@
 /*
  * Push telemetry: sends the gauges of all daemons to statsd.
  */
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "apid/metrics/counters.h"
 #include "apid/metrics/gauges.h"
 #include "apid/metrics/statsd.h"
@@ -32,11 +35,27 @@ send_gauges(struct gauges *g, void *arg)
 }
 
 static void
+check_collectors(struct apid *a)
+{
+	const struct metric_sink	*sink;
+	uint8_t				 failed;
+
+	for (enum collector i = 0; i < COLLECTORS; i++) {
+		if ((sink = statsd_sink(a->counters->statsd, i)) == NULL)
+			continue;
+		failed = metric_sink_failed(sink);
+		ipc_send(child_parent(a->child), IMSG_COLLECTOR_ASK, i, &failed,
+		    sizeof(failed), -1);
+	}
+}
+
+static void
 on_ask(void *arg)
 {
 	struct telemetry	*t = arg;
 
 	ev_timer_set(t->ask, GAUGES_MS);
+	check_collectors(t->apid);
 	if (t->polling)
 		return;
 	t->polling = true;
@@ -44,16 +63,35 @@ on_ask(void *arg)
 }
 
 void
-telemetry_to(struct apid *a, int fd, bool dogstatsd)
+telemetry_start(struct apid *a)
 {
 	struct telemetry	*t;
 
-	if (a->counters->statsd == NULL) {
-		a->counters->statsd = statsd_new(a->ev, &a->http.metrics);
-		t = xcalloc(1, sizeof(*t));
-		t->apid = a;
-		t->ask = ev_timer_new(a->ev, on_ask, t);
-		ev_timer_set(t->ask, FIRST_MS);
-	}
-	statsd_add_sink(a->counters->statsd, fd, dogstatsd);
+	if ((a->counters->statsd = statsd_new(a->ev, &a->http.metrics)) == NULL)
+		return;
+	t = xcalloc(1, sizeof(*t));
+	t->apid = a;
+	t->ask = ev_timer_new(a->ev, on_ask, t);
+	ev_timer_set(t->ask, FIRST_MS);
+}
+
+void
+telemetry_collector(struct apid *a, const struct imsg *m)
+{
+	struct metric_sink	*sink = NULL;
+	char			*why;
+
+	if (a->counters->statsd != NULL && m->id < COLLECTORS)
+		sink = statsd_sink(a->counters->statsd, (enum collector)m->id);
+	if (sink == NULL) {
+		if (m->fd != -1)
+			close(m->fd);
+	} else if (m->type == IMSG_COLLECTOR_ERR) {
+		why = xmemdup_str(m->body, m->len);
+		metric_sink_report(sink, why);
+		free(why);
+	} else if (m->fd == -1)
+		metric_sink_report(sink, "too many open files");
+	else
+		metric_sink_connect(sink, m->fd);
 }

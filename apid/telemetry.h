@@ -1,15 +1,16 @@
 /*
- * Push telemetry: polls the other daemons for their gauges every ten seconds
- * and sends them to statsd.
+ * Push telemetry.  Every ten seconds, it polls the other daemons for their
+ * gauges, sends them to the collectors, and has discod check the collectors'
+ * addresses (discod/collectors.h).
  */
 #ifndef APID_TELEMETRY_H
 #define APID_TELEMETRY_H
 
-#include <stdbool.h>
-
 #include "apid/http/context.h"
 
-/* Adds a connected statsd socket and takes fd.  The first starts polling. */
-void telemetry_to(struct apid *, int fd, bool dogstatsd);
+/* Starts it if a collector is configured. */
+void telemetry_start(struct apid *);
+/* Handles discod's COLLECTOR and COLLECTOR_ERR, and takes the descriptor. */
+void telemetry_collector(struct apid *, const struct imsg *);
 
 #endif

@@ -15,6 +15,7 @@
 #include "common/privsep/call.h"
 #include "common/privsep/sandbox_omit.h"
 #include "discod/children.h"
+#include "discod/collectors.h"
 #include "discod/conditions.h"
 #include "discod/control.h"
 #include "discod/discod_imsg.h"
@@ -359,6 +360,12 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_ENGINE_DIAL:
 		engine_dial(p->cfg.engine, m);
+		break;
+	case IMSG_COLLECTOR_ASK:
+		collectors_ask(p, m);
+		break;
+	case IMSG_RESOLVED:
+		collectors_resolved(p, m);
 		break;
 	case IMSG_BIND:
 		sidecar_bind(k, m);

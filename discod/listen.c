@@ -21,7 +21,6 @@
 #include "common/base/util.h"
 #include "discod/listen.h"
 #include "discod/start.h"
-#include "discod/statsd_socket.h"
 
 /* Bursts of datagrams wait here while the process is busy; the kernel cuts it
  * down to net.core.rmem_max. */
@@ -499,6 +498,4 @@ listen_send(struct parent *p, struct kid *k)
 		    !p->bound[i].waiting &&
 		    p->bound[i].worker == k->worker)
 			send_one(k, &p->bound[i]);
-	if (k->proc == PROC_APID)
-		sinks_send(p, k);
 }

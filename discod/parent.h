@@ -26,6 +26,7 @@
 #define DISCOD_PARENT_H
 
 #include <sys/types.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 
 #include "common/net/ev.h"
@@ -147,6 +148,12 @@ struct parent {
 
 	/* watchdog.c */
 	struct watchdog		*watchdog;
+
+	/* collectors.c */
+	struct collector_state {
+		struct sockaddr_storage	at;	/* of apid's socket */
+		bool			failed;	/* it needs a new one */
+	}			 collector[COLLECTORS];
 
 	/* conditions.c */
 	struct condition_report	 published;	/* as catalogd has it */

@@ -501,7 +501,9 @@ on_resolved(const struct msg_resolved *r, void *arg)
 	struct resolving	*x = arg;
 
 	if (x->d->generation[x->peer] == x->generation)
-		ipc_send_schema(child_link(x->d->child, x->peer),
+		ipc_send_schema(x->peer == PROC_DISCOD ?
+		    child_parent(x->d->child) :
+		    child_link(x->d->child, x->peer),
 		    IMSG_RESOLVED, x->id, &msg_resolved_schema, r);
 	free(x);
 }

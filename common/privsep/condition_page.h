@@ -33,6 +33,7 @@
 #define PAGE_LEASES	"docs/guides/services.md#use-a-lease"
 #define PAGE_LIMITS	"docs/reference/limits.md"
 #define PAGE_MESH	"docs/guides/service-mesh.md"
+#define PAGE_METRICS	"docs/reference/metrics.md#collectors"
 #define PAGE_MIGRATION	"docs/guides/migrate-from-consul.md#if-a-standby-waits"
 #define PAGE_PORTS	"docs/reference/ports.md"
 #define PAGE_QUORUM	"docs/guides/recovery.md"

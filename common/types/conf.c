@@ -3,6 +3,7 @@
  */
 #include <stddef.h>
 
+#include "common/base/util.h"
 #include "common/types/conf.h"
 
 SCHEMA_DEFINE(conf_agent, CONF_AGENT_)
@@ -26,3 +27,15 @@ SCHEMA_DEFINE(container_command, CONTAINER_COMMAND)
 SCHEMA_DEFINE(conf_dock, CONF_DOCK_)
 SCHEMA_DEFINE(check_def, CHECK_DEF_FIELDS)
 SCHEMA_DEFINE(service_def, SERVICE_DEF)
+
+const char *
+conf_collector(const struct conf_metrics *m, enum collector which)
+{
+	const char	*address[COLLECTORS] = {
+		[COLLECTOR_STATSD] = m->statsd,
+		[COLLECTOR_STATSITE] = m->statsite,
+		[COLLECTOR_DOGSTATSD] = m->dogstatsd
+	};
+
+	return str_empty(address[which]) ? NULL : address[which];
+}

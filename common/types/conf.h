@@ -304,16 +304,23 @@ SCHEMA_DECLARE(conf_dns, CONF_DNS_)
  */
 #define DNS_LOOKUPS_MAX		256
 
-/* The numbers that apid sends by UDP to the programs that gather them. */
+/* The names of metrics, and the addresses of their collectors. */
 #define CONF_METRICS(F, T)						\
 	F(T, STR, , prefix, "prefix", 0, NULL)	/* first part of names */ \
 	F(T, STR, , host, "host", 0, NULL) /* second of gauges; or NULL */ \
 	F(T, STRS, , filter, "filter", 0, NULL)	/* "+a.b", "-a" */	\
 	F(T, BOOL, , rest, "rest", 0, NULL)	/* no filter, but wanted */ \
 	F(T, STRS, , tags, "tags", 0, NULL)	/* for dogstatsd */	\
-	F(T, STRS, , statsd, "statsd", 0, NULL)	/* whom; discod opens the */ \
-	F(T, STRS, , dogstatsd, "dogstatsd", 0, NULL)	/* sockets */
+	F(T, STR, , statsd, "statsd", 0, NULL)				\
+	F(T, STR, , statsite, "statsite", 0, NULL)			\
+	F(T, STR, , dogstatsd, "dogstatsd", 0, NULL)
 SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
+
+enum collector {
+	COLLECTOR_STATSD, COLLECTOR_STATSITE, COLLECTOR_DOGSTATSD, COLLECTORS
+};
+/* Returns a collector's address (borrowed), or NULL if it has none. */
+const char *conf_collector(const struct conf_metrics *, enum collector);
 
 #define CONF_HTTP_(F, T)						\
 	F(T, STRMAP, , response_headers, "response_headers", 0, NULL)	\

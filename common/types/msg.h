@@ -33,8 +33,7 @@ enum socket_kind {
 	SOCK_RPC_TCP,						/* rpcd */
 	SOCK_DNS_UDP, SOCK_DNS_TCP,				/* dnsd */
 	SOCK_HTTP_TCP, SOCK_HTTPS_TCP, SOCK_HTTP_UNIX,		/* apid */
-	SOCK_SIDECAR_TCP,		/* apid: only the routes for sidecars */
-	SOCK_STATSD, SOCK_DOGSTATSD	/* its own, connected: numbers go out */
+	SOCK_SIDECAR_TCP		/* apid: only the routes for sidecars */
 };
 /* SOCKET: one bound (TCP, Unix: listening) socket. */
 #define MSG_SOCKET(F, T)						\

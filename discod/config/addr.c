@@ -324,9 +324,6 @@ kind_name(enum socket_kind kind)
 		return "HTTPS";
 	case SOCK_SIDECAR_TCP:
 		return "sidecar API";
-	case SOCK_STATSD:
-	case SOCK_DOGSTATSD:
-		break;			/* nothing listens there */
 	}
 	return "?";
 }

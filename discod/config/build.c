@@ -522,13 +522,6 @@ ui_path(const char *text)
 }
 
 static void
-add_sink(const struct values *v, enum key key, struct strs *list)
-{
-	if (!str_empty(v_str(v, key)))
-		strs_add(list, v_str(v, key));
-}
-
-static void
 build_metrics(const struct build *b)
 {
 	const struct values *v = b->v;
@@ -548,9 +541,9 @@ build_metrics(const struct build *b)
 			    "filter must begin with + or -", filter->item[i]);
 	m->rest = v_bool(v, KEY_TEL_FILTER_DEFAULT);
 	strs_copy(&m->tags, &v->v[KEY_TEL_DOGSTATSD_TAGS].list);
-	add_sink(v, KEY_TEL_STATSD, &m->statsd);
-	add_sink(v, KEY_TEL_STATSITE, &m->statsd);
-	add_sink(v, KEY_TEL_DOGSTATSD, &m->dogstatsd);
+	str_set(&m->statsd, v_str(v, KEY_TEL_STATSD));
+	str_set(&m->statsite, v_str(v, KEY_TEL_STATSITE));
+	str_set(&m->dogstatsd, v_str(v, KEY_TEL_DOGSTATSD));
 }
 
 static void
@@ -894,8 +887,7 @@ list_tcp_listeners(struct config *c)
 	for (size_t i = 0; i < c->listen.n; i++) {
 		l = &c->listen.item[i];
 		if (l->ip != NULL && l->kind != SOCK_LAN_UDP &&
-		    l->kind != SOCK_WAN_UDP && l->kind != SOCK_DNS_UDP &&
-		    l->kind != SOCK_STATSD && l->kind != SOCK_DOGSTATSD)
+		    l->kind != SOCK_WAN_UDP && l->kind != SOCK_DNS_UDP)
 			xasprintf(VEC_ADD(&c->catalog.listeners),
 			    strchr(l->ip, ':') != NULL ? "[%s]:%u" : "%s:%u",
 			    l->ip, l->port);

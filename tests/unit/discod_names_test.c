@@ -280,11 +280,11 @@ START_TEST(telemetry_is_taken_or_said_to_be_ignored)
 	ck_assert_ptr_null(g.c.http.metrics.host);
 	ck_assert(!g.c.http.metrics.rest);
 	ck_assert_uint_eq(g.c.http.metrics.filter.n, 1);
-	ck_assert_str_eq(g.c.http.metrics.statsd.item[0], "127.0.0.1:1");
+	ck_assert_str_eq(g.c.http.metrics.statsd, "127.0.0.1:1");
 	got_clear(&g);
 	build_ok(&g, "{" BASE ", \"telemetry\": {\"statsd_address\": \"\"}}");
 	ck_assert_uint_eq(g.c.warnings.n, 0);
-	ck_assert_uint_eq(g.c.http.metrics.statsd.n, 0);
+	ck_assert_ptr_null(conf_collector(&g.c.http.metrics, COLLECTOR_STATSD));
 	ck_assert_ptr_nonnull(g.c.http.metrics.host);
 	got_clear(&g);
 }
