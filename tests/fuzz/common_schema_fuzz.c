@@ -24,7 +24,7 @@ static struct schema *const schemas[] = {
 	&raft_configuration_schema, &member_schema, &msg_call_schema,
 	&msg_view_schema, &msg_check_schema, &service_def_schema,
 	&conf_gossip_schema, &conf_dns_schema, &agent_services_schema,
-	&empty_schema
+	&empty_schema, &loop_report_schema
 };
 
 static void

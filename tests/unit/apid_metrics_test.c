@@ -46,5 +46,21 @@ START_TEST(is_quiet_after_an_interval_without_anything)
 }
 END_TEST
 
-UNIT_MAIN("metrics", shows_the_last_whole_interval,
+START_TEST(finds_the_quantiles)
+{
+	struct sample	s = { 0 };
+
+	ck_assert_double_nan(sample_quantile(&s, 0.5));
+	sample_add(&s, 100, 1);
+	ck_assert_double_eq(sample_quantile(&s, 0.5), 100);
+	for (int i = 99; i > 0; i--)
+		sample_add(&s, i, 1);
+	ck_assert_double_eq(sample_quantile(&s, 0.5), 50);
+	ck_assert_double_eq(sample_quantile(&s, 0.99), 99);
+	ck_assert_double_eq(sample_quantile(&s, 1), 100);
+	sample_clear(&s);
+}
+END_TEST
+
+UNIT_MAIN("metrics", finds_the_quantiles, shows_the_last_whole_interval,
     is_quiet_after_an_interval_without_anything)
