@@ -467,6 +467,13 @@ START_TEST(a_node_gives_its_cname_only_when_asked_for_an_address)
 	ck_assert_int_eq(ask(&w, "n.node.consul", DNS_T_CNAME), ANSWER_SEND);
 	ck_assert_uint_eq(dns_get16(w.out + 2) & DNS_RCODE, DNS_NOERROR);
 	ck_assert_uint_eq(dns_get16(w.out + 6), 0);
+	ck_assert_int_eq(ask(&w, "n.node.consul", DNS_T_TXT), ANSWER_SEND);
+	ck_assert_uint_eq(records(&w, DNS_T_CNAME), 0);
+	view_free(w.view);
+	host(&w, "10.0.0.9");
+	ck_assert_int_eq(ask(&w, "n.node.consul", DNS_T_A), ANSWER_SEND);
+	ck_assert_uint_eq(records(&w, DNS_T_A), 1);
+	ck_assert_uint_eq(records(&w, DNS_T_CNAME), 0);
 	teardown(&w);
 }
 END_TEST
