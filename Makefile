@@ -27,7 +27,7 @@
 ##   make tests-built     build the test programs
 ##   make lint            run the static checks
 ##   make fuzz            build the fuzzers into build/asan (mk/fuzz runs them)
-##   make coverage        report the line coverage of each folder
+##   make coverage        run TESTS, and report the coverage of each folder
 ##
 ## Variables
 ##   V=1                  show the commands, and the output of passing tests
@@ -303,6 +303,7 @@ check-interop: $(JUDGE)
 check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
 	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
+	SEED=$$(date +%s) mk/fuzz 1800
 	$(DEPS) clouds
 	SEED=$$(date +%s) tests/run $(BUILD) long
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
@@ -341,7 +342,7 @@ lint:
 	mk/lint
 
 coverage:
-	mk/coverage
+	mk/coverage $(TESTS)
 
 help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
