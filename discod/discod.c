@@ -3,6 +3,8 @@
  * the log files, starts the children and keeps them.  It parses nothing that
  * came from a network.
  */
+#include <sys/prctl.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -27,6 +29,7 @@
 #include "discod/lifecycle.h"
 #include "discod/listen.h"
 #include "discod/logfile.h"
+#include "discod/peers_json.h"
 #include "discod/programs.h"
 #include "discod/provision/advertise.h"
 #include "discod/provision/auto_config.h"
@@ -36,6 +39,7 @@
 #include "discod/provision/secure.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
+#include "discod/sandbox_probe.h"
 #include "discod/save.h"
 #include "discod/sd_notify.h"
 #include "discod/self_check.h"
@@ -53,6 +57,7 @@ undo(struct parent *p)
 {
 	consul_guard_end(p);
 	control_note_failure(p);
+	peers_json_finish(p);
 	listen_close(p);
 	dirs_remove(p);
 	control_finish(p);
@@ -191,6 +196,7 @@ log_start(struct parent *p)
 		log_warnx("not running as root: all daemons run as uid %lu, "
 		    "without separate users and without chroot", (unsigned
 		    long)geteuid());
+	sandbox_probe_report(p);
 	dirs_log_owners(p);
 	for (i = 0; i < p->nbound; i++)
 		if (p->bound[i].worker == 0 && !p->bound[i].waiting)
@@ -217,9 +223,7 @@ clear(struct parent *p)
 	address_watch_stop(p);
 	sinks_close(p);
 	kids_clear(p);
-	for (i = 0; i < NELEM(p->signals); i++)
-		if (p->signals[i] != NULL)
-			ev_signal_free(p->signals[i]);
+	suite_signals_free(p);
 	ev_timer_free(p->timer);
 	ev_timer_free(p->expiry);
 	ev_timer_free(p->renewer);
@@ -255,6 +259,9 @@ main(int argc, char **argv)
 	if (!control_start(&p, argc, args))
 		enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);
+	/* Through a link, the name of the process would be discod. */
+	if (p.cfg.as_consul)
+		(void)prctl(PR_SET_NAME, "consul", 0, 0, 0);
 	control_configure(&p);
 	p.notify_path = notify_init();
 	p.keepalive_ms = notify_keepalive_ms();
@@ -262,6 +269,7 @@ main(int argc, char **argv)
 	start_detach(&p);
 
 	p.started_ms = ev_hrtime() / NS_PER_MS;
+	p.started_s = ev_wall_ns() / NS_PER_S;
 	p.ev = ev_new();
 	kids_init(&p, &discod_hooks);
 	dirs_make(&p);
@@ -286,9 +294,11 @@ main(int argc, char **argv)
 	p.join_pending = p.log_pending || p.cfg.gossip.start_join.n > 0 ||
 	    p.cfg.gossip.start_join_wan.n > 0;
 	consul_guard_begin(&p);
+	peers_json_offer(&p);
 	kids_start(&p);
 	ev_run(p.ev);
 
+	peers_json_finish(&p);
 	secure_finish_worker(&p);
 	founding_abort(&p);
 	consul_guard_end(&p);

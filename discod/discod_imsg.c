@@ -13,7 +13,9 @@
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "common/privsep/call.h"
+#include "common/privsep/sandbox_omit.h"
 #include "discod/children.h"
+#include "discod/collectors.h"
 #include "discod/conditions.h"
 #include "discod/control.h"
 #include "discod/discod_imsg.h"
@@ -23,6 +25,7 @@
 #include "discod/lifecycle.h"
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
+#include "discod/peers_json.h"
 #include "discod/procstat.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
@@ -68,7 +71,11 @@ from_proc(struct daemon_status *d, pid_t pid, bool chrooted, bool landlock)
 		set_user(d, st.uid);
 		d->memory = st.rss;
 		d->anonymous = st.anonymous;
+		d->mapped = st.mapped;
 		st.landlock = landlock;
+		/* The kernel also shows a filter of the host. */
+		if (sandbox_omits(SANDBOX_SECCOMP))
+			st.seccomp = 0;
 		str_set(&d->sandbox, sandbox_text(&st, chrooted, buf,
 		    sizeof(buf)));
 	}
@@ -105,7 +112,7 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 		return;
 	since = self ? p->started_ms : k->started_ms;
 	d->uptime = (int64_t)(now - since) * NS_PER_MS;
-	from_proc(d, pid, !self && p->as_root && p->chroots &&
+	from_proc(d, pid, !self && p->as_root && !sandbox_omits(SANDBOX_CHROOT) &&
 	    k->proc != PROC_EXECD, k->landlock);
 }
 
@@ -139,6 +146,7 @@ on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 	str_set(&s.version, DISCO_VERSION);
 	s.uptime = (int64_t)(ev_hrtime() / NS_PER_MS - p->started_ms) *
 	    NS_PER_MS;
+	s.started_s = p->started_s;
 	s.certificates.set = true;
 	ends = config_expiring(&p->cfg, true, &s.certificates);
 	if (ends != INT64_MAX)
@@ -360,6 +368,12 @@ on_message(struct kid *k, const struct imsg *m)
 	case IMSG_ENGINE_DIAL:
 		engine_dial(p->cfg.engine, m);
 		break;
+	case IMSG_COLLECTOR_ASK:
+		collectors_ask(p, m);
+		break;
+	case IMSG_RESOLVED:
+		collectors_resolved(p, m);
+		break;
 	case IMSG_BIND:
 		sidecar_bind(k, m);
 		break;
@@ -380,8 +394,10 @@ on_ready(struct kid *k)
 {
 	if (k->proc == PROC_DNSD && k->parent->dns_log > 0)
 		send_dns_log(k);
-	if (k->proc == PROC_CATALOGD)
+	if (k->proc == PROC_CATALOGD) {
+		peers_json_finish(k->parent);
 		takeover_catalogd_ready(k->parent);
+	}
 	suite_check_ready(k->parent);
 }
 

@@ -14,9 +14,10 @@
  *	self_check.c	those that discod finds itself
  *	next_start.c	the trial of the next start
  *	takeover.c	the vote of a server that has replaced one of Consul's
- *	standby.c, save.c, programs.c, host_files.c
+ *	peers_json.c, standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
+ *	sandbox_probe.c	what the host offers of the sandbox
  *	start.c		detaching, and failures during startup
  *	provision/	keys, certificates and data taken over from Consul
  *	config/		the configuration
@@ -25,6 +26,7 @@
 #define DISCOD_PARENT_H
 
 #include <sys/types.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 
 #include "common/net/ev.h"
@@ -90,6 +92,7 @@ struct parent {
 	struct ev		*ev;
 	struct config		 cfg;		/* replaced by a reload */
 	uint64_t		 started_ms;	/* monotonic */
+	int64_t			 started_s;	/* Unix time */
 	char			*notify_path;	/* NOTIFY_SOCKET, or NULL */
 	uint64_t		 keepalive_ms;	/* for systemd; 0: none */
 
@@ -137,11 +140,20 @@ struct parent {
 						   Raft log before gossipd has
 						   looked for other servers */
 
+	/* peers_json.c */
+	bool			 peers_offered;	/* catalogd has a copy */
+
 	/* upgrade.c */
 	bool			 preparing;	/* only catalogd runs */
 
 	/* watchdog.c */
 	struct watchdog		*watchdog;
+
+	/* collectors.c */
+	struct collector_state {
+		struct sockaddr_storage	at;	/* of apid's socket */
+		bool			failed;	/* it needs a new one */
+	}			 collector[COLLECTORS];
 
 	/* conditions.c */
 	struct condition_report	 published;	/* as catalogd has it */
@@ -209,6 +221,7 @@ struct parent {
 	bool			 leave_late;	/* a child did not respond */
 	bool			 leave_asked;	/* leave_call waits */
 	uint32_t		 leave_call;
+	bool			 expects_signal; /* after a leave on request */
 
 	/* discod_imsg.c */
 	uint32_t		 dns_log;	/* log one query in this many;

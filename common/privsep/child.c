@@ -31,10 +31,13 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
+#include "common/privsep/metric.h"
+#include "common/privsep/sandbox_omit.h"
 
 #define TRIM_MS		1000	/* one burst, one walk over the heap */
 #define CONDITIONS_MS	100	/* changes within this time share a message */
@@ -350,11 +353,14 @@ drop_privileges(struct child *c)
 	if (!str_empty(c->setup.chroot))
 		p.chroot_dir = c->setup.chroot;
 	p.optional = !c->setup.sandbox;
+	if (role->exec && p.user != NULL && program_share() == -1)
+		log_warn("cannot copy the program file for the user %s", p.user);
 	if (sandbox_privs(&p, err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	/* Its directory was named as it would be inside. */
 	if (p.chroot_dir != NULL && !p.in_chroot && c->setup.dir != NULL)
-		str_set(&c->setup.dir, c->setup.chroot);
+		str_set(&c->setup.dir, sandbox_omits(SANDBOX_CHROOT) ? "." :
+		    c->setup.chroot);
 	if (sandbox_confine(role, child_dir(c), err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	else
@@ -500,6 +506,7 @@ on_ping(struct child *c)
 
 	if (c->ops->report != NULL)
 		c->ops->report(&r, c->arg);
+	metric_take(&r.metrics);
 	conditions_sweep(ev_hrtime() / NS_PER_MS);
 	send_conditions(c);
 	ipc_send_schema(c->parent, IMSG_PONG, 0, &loop_report_schema, &r);
