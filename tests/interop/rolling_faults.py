@@ -9,7 +9,7 @@ import os
 import random
 import time
 
-from rolling_site import ERRORS, TOKEN, VOTERS, Site, run, shell, until
+from rolling_site import ERRORS, TOKEN, VOTERS, Site, awaited, require, run, shell, until
 
 DICE = random.Random(int(os.environ["SEED"]))
 
@@ -67,19 +67,26 @@ def lag(site):
 
 def power_cut(site):
     """A disco server loses power while the majority depends on it, and the leader dies."""
-    leaders = known_leader(site)
-    hosts = pick([host for host in site.running("disco") if host in site.hosts[:VOTERS]])
-    others = [host for host in site.servers if host not in leaders + hosts]
-    for host in hosts:
-        for leader in leaders:
-            for other in others[:(len(site.servers) - 1) // 2]:
-                shell("cut_link", leader.name, other.name, 8300)
-        time.sleep(1)
-        host.stop("power")
-        for leader in pick(leaders):
-            leader.stop("KILL")
-        host.start("disco")
-    return hosts
+    def voters():
+        votes = site.votes()
+        hosts = [host for host in site.servers if votes.get(host.raft_address)]
+        with_disks = [host for host in site.running("disco") if host in site.hosts[:VOTERS]]
+        require(set(with_disks) & set(hosts), "no disco server has a vote yet")
+        return hosts, [host for host in with_disks if host in hosts]
+
+    hosts, candidates = awaited(voters)
+    leader, host = site.leader(), DICE.choice(candidates)
+    others = [other for other in hosts if other not in (leader, host)]
+    for other in others[:(len(hosts) - 1) // 2]:
+        shell("cut_link", leader.name, other.name, 8300)
+    time.sleep(1)
+    host.stop("power")
+    if leader.runs:
+        leader.stop("KILL")
+    host.start("disco")
+    # The old leader has the entries too, so it must stay away from the election.
+    time.sleep(12)
+    return [host]
 
 
 def put_back(site):
@@ -130,6 +137,9 @@ def replace(site):
 
 
 def step(site, faults, replaces):
+    while not any(host.runs == "disco" for host in site.hosts[:VOTERS]):
+        replace(site)
+        site.await_writes(site.running("disco"))
     for fault in faults:
         shell("say", "%s: %s" % (fault.__name__, fault(site)))
         time.sleep(DICE.uniform(0, 3))
@@ -141,8 +151,7 @@ def step(site, faults, replaces):
         if not host.runs:
             host.start(host.ran)
     now = time.monotonic()
-    if DICE.random() < 0.7:
-        until("writes resume", lambda: any(host.has_written_since(now) for host in site.hosts))
+    until("writes resume", lambda: any(host.has_written_since(now) for host in site.hosts))
 
 
 def main():
@@ -150,13 +159,11 @@ def main():
     site = Site(session_checks=(), timeout=2)
     # Consul does not sync its node ID.
     shell("sync", "-f", *[host.data for host in site.servers])
-    faults = [kill, partition, lag, power_cut, put_back, wrong_program, empty_servers, remove]
-    DICE.shuffle(faults)
-    while faults:
-        if not site.running("disco"):
-            replace(site)
-            site.await_writes(site.running("disco"))
-        step(site, [faults.pop(), faults.pop()], len(site.running("consul")) > len(faults) // 2)
+    # The first fault of a step finds a working cluster.
+    first = DICE.sample([lag, power_cut, put_back, remove], 4)
+    second = DICE.sample([kill, partition, wrong_program, empty_servers], 4)
+    while first:
+        step(site, [first.pop(), second.pop()], len(site.running("consul")) > len(first))
     while site.running("consul"):
         step(site, [DICE.choice([kill, partition, lag, power_cut])], True)
     site.verify_upgrade()
