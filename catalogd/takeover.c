@@ -20,8 +20,6 @@
 
 #define REVIEW_MS	200
 #define REPEAT_MS	5000	/* discod has logged why a step failed. */
-#define TRIAL_MS	600000	/* between trials of a log that changes */
-#define RETRIAL_MS	10000	/* after a trial that has failed */
 #define HEARTBEAT_MS	1000	/* times performance.raft_multiplier */
 
 struct takeover {
@@ -53,12 +51,14 @@ take_survey(const struct takeover *t, struct survey *s)
 
 	s->npeers = canvass_list(t->canvass, s->peer);
 	s->npositions = 0;
-	for (p = s->peer; p < s->peer + s->npeers; p++)
-		if (p->examined)
-			s->position[s->npositions++] = (struct follower_position){
-				p->id, p->address, p->leader, p->term, p->index,
-				p->kind == TAKEOVER_CONSUL
-			};
+	for (p = s->peer; p < s->peer + s->npeers; p++) {
+		if (!p->examined)
+			continue;
+		s->position[s->npositions++] = (struct follower_position){
+			p->id, p->address, p->leader, p->term, p->index,
+			p->kind == TAKEOVER_CONSUL
+		};
+	}
 }
 
 static const struct consul_tail *
@@ -95,42 +95,14 @@ request_step(struct takeover *t, enum takeover_action action,
 	wb_free(&w);
 }
 
-/* ---- the trial import ---- */
-
-static bool
-is_tried(const struct takeover *t)
-{
-	const struct trial_result	*r = trial_result(t->trial);
-	const struct consul_tail	*tail = &voter_state(t->voter)->log.tail;
-
-	return r->index == tail->index && r->term == tail->term;
-}
-
-/* Returns true if the last trial rules out a takeover. */
+/* Returns true if the last trial import rules out a takeover. */
 static bool
 is_blocked(const struct takeover *t)
 {
 	const struct trial_result	*r = trial_result(t->trial);
 
-	return r->error != NULL || (r->features != NULL && !t->state.accept_loss);
-}
-
-static void
-review_trial(struct takeover *t, bool now)
-{
-	const struct trial_result	*r = trial_result(t->trial);
-	const struct consul_copy	*log = &voter_state(t->voter)->log;
-	uint64_t			 age = ev_now(t->catalogd->ev) - r->ended_ms;
-	bool				 due;
-
-	/* An operator who has removed a feature should soon see the result. */
-	if (is_tried(t))
-		due = r->error != NULL && age >= RETRIAL_MS;
-	else
-		due = now || r->index == 0 || r->snapshot != log->snapshot.index ||
-		    age >= (is_blocked(t) ? RETRIAL_MS : TRIAL_MS);
-	if (due && log->tail.index != 0)
-		trial_run(t->trial, log);
+	return r->error != NULL ||
+	    (r->features != NULL && !t->state.accept_loss);
 }
 
 /* ---- the decision ---- */
@@ -141,7 +113,7 @@ note_wait(struct takeover *t, const struct takeover_decision *d)
 	char	*text = takeover_describe_wait(d,
 		    str_or(t->catalogd->conf.data_dir, ""));
 
-	if (text == NULL && d->consul_gone && is_tried(t) && is_blocked(t))
+	if (text == NULL && d->consul_gone && is_blocked(t))
 		text = takeover_describe_loss(trial_result(t->trial));
 	if (text == NULL)
 		return;
@@ -174,7 +146,7 @@ act(struct takeover *t, const struct takeover_decision *d)
 	if (d->action == TAKEOVER_JOIN)
 		log_info("standby: the disco server at %s reports a leader",
 		    d->subject);
-	else if (d->action != TAKEOVER_DELEGATE)
+	else if (d->action != TAKEOVER_DELEGATE && d->voters > 0)
 		log_info("standby: disco's servers have %s%zu of Consul's %zu "
 		    "votes", d->action == TAKEOVER_FOUND ? "confirmed " : "",
 		    d->votes, d->voters);
@@ -190,38 +162,46 @@ decide(const struct takeover *t, const struct survey *s)
 	return takeover_decide(&vote, s->peer, s->npeers);
 }
 
-/* Returns the next step of a follower whose log is not final yet. */
+/* Returns the next step of a follower that still answers Consul's Raft. */
 static struct takeover_decision
 follow(struct takeover *t, const struct survey *s)
 {
 	const struct follower_core	*core = voter_state(t->voter);
 	struct takeover_decision	 d = decide(t, s);
-	bool				 quiet = !follower_hears_leader(core,
-					    ev_now(t->catalogd->ev),
-					    FOLLOWER_QUIET_MS);
+	uint64_t			 now = ev_now(t->catalogd->ev);
+	bool				 quiet, tried;
 
-	canvass_set_urgent(t->canvass, !follower_hears_leader(core,
-	    ev_now(t->catalogd->ev), FOLLOWER_QUIET_MS / 2) &&
-	    core->log.tail.index != 0);
-	if (core->role != FOLLOWER_RETIRED) {
-		review_trial(t, d.consul_gone && quiet);
-		t->ready = d.consul_gone && quiet && is_tried(t) && !is_blocked(t);
-		voter_review(t->voter, s->position, s->npositions,
-		    is_blocked(t));
-		d = decide(t, s);
-		if (d.action == TAKEOVER_FENCE)
-			retire(t, s);
-		else if (!quiet) {
-			d.action = TAKEOVER_WAIT;
-			d.wait = WAIT_CONSUL_LEADS;
-			d.subject = core->leader;
-		}
+	quiet = !follower_hears_leader(core, now, FOLLOWER_QUIET_MS);
+	canvass_set_urgent(t->canvass, core->log.tail.index != 0 &&
+	    !follower_hears_leader(core, now, FOLLOWER_QUIET_MS / 2));
+	tried = trial_review(t->trial, &core->log, d.consul_gone && quiet,
+	    is_blocked(t));
+	t->ready = d.consul_gone && quiet && tried && !is_blocked(t);
+	voter_review(t->voter, s->position, s->npositions, is_blocked(t));
+	d = decide(t, s);
+	if (d.action == TAKEOVER_FENCE)
+		retire(t, s);
+	else if (!quiet) {
+		d.action = TAKEOVER_WAIT;
+		d.wait = WAIT_CONSUL_LEADS;
+		d.subject = core->leader;
 	}
-	if (core->role == FOLLOWER_RETIRED) {
-		d.action = voter_is_idle(t->voter) ? TAKEOVER_FENCE :
-		    TAKEOVER_WAIT;
-		d.wait = WAIT_RESPONSES;
-	}
+	return d;
+}
+
+/* Returns the next step of a follower whose vote is not fenced yet. */
+static struct takeover_decision
+prepare(struct takeover *t, const struct survey *s)
+{
+	struct takeover_decision	d = { .action = TAKEOVER_FENCE };
+
+	if (!t->state.vote.follower)
+		d.action = TAKEOVER_FOLLOW;
+	else if (voter_state(t->voter)->role != FOLLOWER_RETIRED)
+		d = follow(t, s);
+	/* The vote must describe the log as it is on disk. */
+	if (d.action == TAKEOVER_FENCE && !voter_is_idle(t->voter))
+		d = (struct takeover_decision){ .action = TAKEOVER_WAIT };
 	return d;
 }
 
@@ -265,15 +245,7 @@ review(void *arg)
 	}
 	if (t->catalogd->leaving)
 		return;
-	if (t->voter == NULL || vote->fenced)
-		d = decide(t, &s);
-	else if (vote->follower)
-		d = follow(t, &s);
-	else {
-		if (ev_now(t->catalogd->ev) >= t->repeat_ms)
-			request_step(t, TAKEOVER_FOLLOW, NULL);
-		return;
-	}
+	d = t->voter == NULL || vote->fenced ? decide(t, &s) : prepare(t, &s);
 	if (d.action == TAKEOVER_WAIT)
 		note_wait(t, &d);
 	else
@@ -347,7 +319,8 @@ open_follower(struct takeover *t, char *err, size_t errlen)
 	xasprintf(&shown, "%s/" FOLLOWER_PATH, c->conf.data_dir);
 	env.dir = dir;
 	env.shown = shown;
-	if (c->origin == NULL || origin_copy(c->origin, &copy, err, errlen) == 0)
+	if (c->origin == NULL ||
+	    origin_copy(c->origin, &copy, err, errlen) == 0)
 		f = voter_open(&env, &copy, err, errlen);
 	copy_clear(&copy);
 	origin_free(c->origin);
@@ -420,8 +393,8 @@ takeover_report(const struct takeover *t)
 	if (t == NULL || t->waiting == NULL)
 		return;
 	if (t->outlook != NULL)
-		condition_set(CONDITION_STANDBY_WAITING, "", "%s %s", t->waiting,
-		    t->outlook);
+		condition_set(CONDITION_STANDBY_WAITING, "", "%s %s",
+		    t->waiting, t->outlook);
 	else
 		condition_set(CONDITION_TAKEOVER_BLOCKED, "", "%s", t->waiting);
 	if (t->voter == NULL)

@@ -21,6 +21,10 @@
 #include "common/base/util.h"
 
 #define DEADLINE_MS	600000
+#define INTERVAL_MS	600000
+/* A trial that blocks is repeated after this, or 20 times its duration. */
+#define RETRY_MS	10000
+#define RETRY_FACTOR	20
 
 struct trial {
 	struct ev		*ev;
@@ -45,7 +49,9 @@ try_import(const struct consul_copy *copy, int out)
 	    str_or(sum.error, ""));
 	for (size_t i = 0; i < sum.features.n && sum.error == NULL; i++)
 		wb_printf(&w, "%s%s", i > 0 ? " " : "", sum.features.item[i]);
-	_exit(fd_write_all(out, w.p, w.len < PIPE_BUF ? w.len : PIPE_BUF) == -1);
+	if (w.len > PIPE_BUF)
+		w.len = PIPE_BUF;
+	_exit(fd_write_all(out, w.p, w.len) == -1);
 }
 
 static void
@@ -94,18 +100,17 @@ on_deadline(void *arg)
 	end_trial(t, "the process did not finish in ten minutes", NULL);
 }
 
-void
-trial_run(struct trial *t, const struct consul_copy *copy)
+static void
+begin_trial(struct trial *t, const struct consul_copy *copy)
 {
 	int	fds[2];
 	pid_t	pid;
 
-	if (ev_timer_pending(t->deadline))
-		return;
 	t->running = (struct trial_result){
 		.term = copy->tail.term, .index = copy->tail.index,
-		.snapshot = copy->snapshot.index
+		.snapshot = copy->snapshot.index, .began_ms = ev_now(t->ev)
 	};
+	/* A failure to start is reported from the timer. */
 	ev_timer_set(t->deadline, 0);
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) == -1)
 		return;
@@ -119,6 +124,27 @@ trial_run(struct trial *t, const struct consul_copy *copy)
 	t->pipe = fds[0];
 	t->worker = worker_watch(t->ev, pid, on_exited, t);
 	ev_timer_set(t->deadline, DEADLINE_MS);
+}
+
+bool
+trial_review(struct trial *t, const struct consul_copy *copy, bool urgent,
+    bool blocked)
+{
+	const struct trial_result	*r = &t->last;
+	uint64_t			 age = ev_now(t->ev) - r->ended_ms;
+	bool				 tried, retry, due;
+
+	tried = r->index == copy->tail.index && r->term == copy->tail.term;
+	retry = blocked && age >= RETRY_MS &&
+	    age >= RETRY_FACTOR * (r->ended_ms - r->began_ms);
+	if (tried)
+		due = retry && r->error != NULL;
+	else
+		due = urgent || retry || r->index == 0 || age >= INTERVAL_MS ||
+		    r->snapshot != copy->snapshot.index;
+	if (due && !ev_timer_pending(t->deadline))
+		begin_trial(t, copy);
+	return tried;
 }
 
 const struct trial_result *

@@ -13,7 +13,7 @@ struct trial;
 struct trial_result {
 	uint64_t	 term, index;	/* of the last entry; 0 before a trial */
 	uint64_t	 snapshot;	/* the index of the snapshot */
-	uint64_t	 ended_ms;
+	uint64_t	 began_ms, ended_ms;
 	char		*error;		/* NULL if the import has succeeded */
 	char		*features;	/* in sentences, or NULL if none is lost */
 };
@@ -22,8 +22,14 @@ struct trial_result {
 struct trial *trial_new(struct ev *, void (*ended)(void *), void *arg);
 void trial_free(struct trial *);	/* NULL is allowed. */
 
-/* Begins a trial, unless one is running. */
-void trial_run(struct trial *, const struct consul_copy *);
+/*
+ * Begins a trial if one is due: after a new snapshot, or when a log that has
+ * changed was last tried ten minutes ago.  That happens at once if `urgent` is
+ * set, and sooner if the last result has `blocked` a takeover.  Returns true if
+ * the last result is for this whole log.
+ */
+bool trial_review(struct trial *, const struct consul_copy *, bool urgent,
+    bool blocked);
 /* Returns the result of the last trial that has ended. */
 const struct trial_result *trial_result(const struct trial *);
 

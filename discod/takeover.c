@@ -170,7 +170,8 @@ renew_fence(struct parent *p, bool spent)
 	else {
 		b->state.vote.fenced = b->state.vote.spent = true;
 		text = fence_text(&b->state.vote);
-		rc = file_write_atomic(b->fence, text, strlen(text), FENCE_MODE);
+		rc = file_write_atomic(b->fence, text, strlen(text),
+		    FENCE_MODE);
 		free(text);
 	}
 	if (rc == -1)
@@ -437,7 +438,8 @@ takeover_stop(struct parent *p, void (*stop)(struct parent *))
 	b->stop_timer = ev_timer_new(p->ev, end_stop, p);
 	ev_timer_set(b->stop_timer, STOP_MS);
 	b->state.stopping = true;
-	ipc_send_schema(k->ipc, IMSG_VOTE, 0, &takeover_state_schema, &b->state);
+	ipc_send_schema(k->ipc, IMSG_VOTE, 0, &takeover_state_schema,
+	    &b->state);
 }
 
 /* ---- catalogd's requests ---- */
@@ -449,7 +451,8 @@ take_step(struct parent *p, enum takeover_action step, const char *successor)
 	bool				 held = vote->fenced && !vote->spent &&
 					    str_empty(vote->successor);
 
-	if ((step == TAKEOVER_FOLLOW || step == TAKEOVER_FENCE) && !vote->fenced)
+	if ((step == TAKEOVER_FOLLOW || step == TAKEOVER_FENCE) &&
+	    !vote->fenced)
 		store_vote(p, step, NULL);
 	else if (step == TAKEOVER_DELEGATE && held && uuid_valid(successor))
 		store_vote(p, step, successor);

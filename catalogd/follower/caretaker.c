@@ -100,8 +100,9 @@ static void
 advance(struct follower_core *f, uint64_t now)
 {
 	const struct wbuf	nothing = { 0 };
-	bool			heir_votes = is_voter(f, f->caretaker.peer[0].id);
+	bool			heir_votes;
 
+	heir_votes = is_voter(f, f->caretaker.peer[0].id);
 	if (f->role == FOLLOWER_CANDIDATE && has_majority(f)) {
 		f->role = FOLLOWER_CARETAKER;
 		f->caretaker.deadline_ms = now + f->timeout_ms;
@@ -171,9 +172,9 @@ add_peer(struct follower_core *f, const char *id, const char *address,
 {
 	struct caretaker_peer	*p = &f->caretaker.peer[f->caretaker.n++];
 
-	*p = (struct caretaker_peer){
-		.next = 1 + (last < f->log.tail.index ? last : f->log.tail.index)
-	};
+	if (last > f->log.tail.index)
+		last = f->log.tail.index;
+	*p = (struct caretaker_peer){ .next = last + 1 };
 	(void)strlcpy(p->id, id, sizeof(p->id));
 	(void)strlcpy(p->address, address, sizeof(p->address));
 }

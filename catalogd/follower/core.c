@@ -195,8 +195,9 @@ on_vote(struct follower_core *f, const struct consul_request *q, uint64_t now,
     struct consul_response *a)
 {
 	uint64_t	vote = follower_vote_for(q->address);
-	bool		current = follower_compare(f, q->log_term, q->index) >= 0;
+	bool		current;
 
+	current = follower_compare(f, q->log_term, q->index) >= 0;
 	if (q->term < f->log.term || !is_eligible(f, q))
 		return;
 	/* A candidate has waited for a whole timeout. */
@@ -261,7 +262,8 @@ follower_review_size(struct follower_core *f, const struct follower_position *p,
 	const struct consul_tail	*tail = &f->log.tail;
 
 	if ((f->log.n < f->entries_max && f->log.bytes < FOLLOWER_BYTES_MAX) ||
-	    now < f->ask_ms || !follower_hears_leader(f, now, FOLLOWER_QUIET_MS))
+	    now < f->ask_ms ||
+	    !follower_hears_leader(f, now, FOLLOWER_QUIET_MS))
 		return;
 	/* A voter that stays away must not let the log grow without end. */
 	if (f->log.n < 2 * f->entries_max &&
@@ -343,8 +345,8 @@ follower_release_obstacle(const struct follower_core *f,
 	if (count_shared_voters(f, tail) == 0)
 		return "no other voter has the log";
 	if (is_outvoted(f, old) || was_outvoted(f, old->conf_index))
-		return "so many voters have left that an outdated log could win "
-		    "an election";
+		return "so many voters have left that an outdated log could "
+		    "win an election";
 	if (!voters_have(f, p, n, f->log.term, tail->term == f->log.term ?
 	    tail->index : 0))
 		return "another voter is down or lacks some of this server's "

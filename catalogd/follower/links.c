@@ -17,6 +17,7 @@
 
 #define ACCEPTED_MAX	64		/* A Consul server keeps about five. */
 #define UNSENT_MAX	(1u << 20)	/* bytes of responses */
+#define REQUEST_MAX	((size_t)CONSUL_SNAPSHOT_MAX + CONSUL_MESSAGE_MAX)
 #define RESPONSE_MAX	65536
 #define CALL_MS		10000
 #define BYTES_PER_MS	256		/* A longer request gets more time. */
@@ -162,7 +163,7 @@ links_accept(struct links *ls, int fd, const char *from)
 	l = link_new(ls, from);
 	ls->accepted++;
 	l->stream = stream_new(ls->ev, fd, &ops, l);
-	stream_limit(l->stream, (size_t)CONSUL_SNAPSHOT_MAX + CONSUL_MESSAGE_MAX);
+	stream_limit(l->stream, REQUEST_MAX);
 }
 
 static void

@@ -137,10 +137,10 @@ on_dial(uint32_t id, const char *address, void *arg)
 static void
 relay_timeout(struct voter *f, const struct follower_position *p, size_t n)
 {
-	const struct follower_position	*next = follower_pick_successor(&f->core,
-					    p, n);
+	const struct follower_position	*next;
 	struct consul_request		 q;
 
+	next = follower_pick_successor(&f->core, p, n);
 	if (next == NULL && ev_now(f->env.ev) < f->relay_ms)
 		return;
 	f->relay_ms = 0;
@@ -190,7 +190,9 @@ voter_open(const struct voter_env *env, struct consul_copy *copy,
 {
 	struct copy_disk	*disk;
 	struct voter		*f;
-	struct links_ops	 ops = { on_request, on_response, on_dial, NULL };
+	struct links_ops	 ops = {
+		.request = on_request, .response = on_response, .dial = on_dial
+	};
 	struct rng		 rng;
 
 	if ((disk = copy_disk_open(env->dir, env->shown, copy, err,

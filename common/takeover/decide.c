@@ -120,7 +120,8 @@ suffices(const struct votes *set, struct takeover_decision *d)
 	d->votes = 0;
 	for (size_t i = 0; i < set->n; i++) {
 		s = tail_find(log, set->item[i]->id);
-		d->votes += s != NULL && s->voter && set->item[i]->tail.index > 0;
+		d->votes += s != NULL && s->voter &&
+		    set->item[i]->tail.index > 0;
 	}
 	return 2 * d->votes > d->voters;
 }

@@ -22,7 +22,8 @@ write_back(const struct consul_request *q)
 		wb_bytes(&w, q->data, q->len);
 	rb_init(&r, w.p, w.len);
 	consul_request_get(&r, &again);
-	if (q->type <= CONSUL_SNAPSHOT && (!rb_done(&r) || again.len != q->len ||
+	if (q->type <= CONSUL_SNAPSHOT && (!rb_done(&r) ||
+	    again.len != q->len ||
 	    again.term != q->term || again.index != q->index))
 		abort();
 	wb_free(&w);
@@ -40,7 +41,8 @@ check_log(const struct consul_copy *c)
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
-	const struct follower_position	 heir = { "b", "b:1", NULL, 0, 0, true };
+	const struct follower_position	 heir = { "b", "b:1", NULL, 0, 0,
+	    true };
 	struct consul_copy		 copy = { 0 };
 	struct follower_core		*f = malloc(sizeof(*f));
 	struct consul_request		 q;
@@ -54,7 +56,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 		abort();
 	follower_core_init(f, "a", "a:1", 1000, &copy, 1);
 	rb_init(&r, p, n);
-	for (consul_request_get(&r, &q); rb_ok(&r); consul_request_get(&r, &q)) {
+	for (consul_request_get(&r, &q); rb_ok(&r); consul_request_get(&r,
+	    &q)) {
 		write_back(&q);
 		if (q.type != CONSUL_TIMEOUT_NOW)
 			follower_core_receive(f, &q, now += 100, &a);

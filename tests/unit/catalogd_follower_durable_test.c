@@ -54,7 +54,8 @@ make_pair(int *own)
 {
 	int	fd[2];
 
-	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fd),
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
+	    fd),
 	    0);
 	*own = fd[0];
 	return fd[1];
@@ -100,7 +101,8 @@ put_servers(struct wbuf *w)
 static void
 open_from_consul(uint64_t origin)
 {
-	struct consul_copy	copy = { 1, COPY_VOTE_UNKNOWN, .origin = origin };
+	struct consul_copy	copy = { 1, COPY_VOTE_UNKNOWN, .origin =
+	    origin };
 	struct wbuf		conf = { 0 };
 
 	put_servers(&conf);
@@ -176,7 +178,8 @@ append(uint64_t term, uint64_t after, uint64_t after_term, uint64_t last)
 	for (uint64_t i = after + 1; i <= last; i++)
 		consul_record_put(&w, &(struct consul_record){ i, term,
 		    CONSUL_COMMAND, (const uint8_t *)"data", NULL, 4, 0 });
-	send_request((struct consul_request){ CONSUL_APPEND, term, .index = after,
+	send_request((struct consul_request){ CONSUL_APPEND, term, .index =
+	    after,
 	    .log_term = after_term, .data = w.p, .len = w.len,
 	    .nentries = (size_t)(last - after) }, LEADER);
 	wb_free(&w);
@@ -220,7 +223,8 @@ check_disk(const char *top, bool now, void *arg)
 	if (now) {
 		ck_assert(c.term == p->term && c.vote == p->vote);
 		ck_assert_uint_eq(c.snapshot.index, p->snapshot);
-		ck_assert(c.tail.index == p->index && c.tail.term == p->last_term);
+		ck_assert(c.tail.index == p->index &&
+		    c.tail.term == p->last_term);
 		ck_assert_uint_eq(tail_count_voters(&c.tail), 3);
 	}
 	copy_clear(&c);
@@ -309,7 +313,8 @@ serve_call(int *fd, uint64_t term)
 	r = receive(*fd);
 	consul_request_get(&r, &q);
 	ck_assert(rb_done(&r));
-	consul_response_put(&w, q.type, &(struct consul_response){ .term = term });
+	consul_response_put(&w, q.type, &(struct consul_response){ .term =
+	    term });
 	ck_assert_int_eq(fd_write_all(*fd, w.p, w.len), 0);
 	wb_free(&w);
 	return q.type;
@@ -333,7 +338,8 @@ START_TEST(timeout_now_is_passed_on_or_refused)
 	begin();
 	ck_assert(append(2, 1, 1, 2).ok);
 	timer = ev_timer_new(t.ev, on_review, p);
-	send_request((struct consul_request){ .type = CONSUL_TIMEOUT_NOW }, LEADER);
+	send_request((struct consul_request){ .type = CONSUL_TIMEOUT_NOW },
+	    LEADER);
 	while (recv(t.peer, &(char){ 0 }, 1, MSG_PEEK) != 1) {
 		ev_timer_set(timer, 0);
 		(void)unit_loop(t.ev, 20);
@@ -341,7 +347,8 @@ START_TEST(timeout_now_is_passed_on_or_refused)
 	ck_assert(await_response().failed);
 
 	p[1].index = 2;
-	send_request((struct consul_request){ .type = CONSUL_TIMEOUT_NOW }, LEADER);
+	send_request((struct consul_request){ .type = CONSUL_TIMEOUT_NOW },
+	    LEADER);
 	while (t.dial == 0) {
 		ev_timer_set(timer, 0);
 		(void)unit_loop(t.ev, 20);
@@ -379,7 +386,8 @@ START_TEST(a_retired_follower_and_bad_input_get_no_answer)
 	voter_accept(t.voter, make_pair(&t.peer), LEADER);
 	ck_assert(append(2, 1, 1, 2).ok);
 	voter_retire(t.voter);
-	send_request((struct consul_request){ .type = CONSUL_APPEND, .term = 2 },
+	send_request((struct consul_request){ .type = CONSUL_APPEND, .term =
+	    2 },
 	    LEADER);
 	ck_assert_uint_eq(receive(t.peer).n, 0);
 	end();

@@ -100,7 +100,8 @@ require(bool ok, const char *what)
 		    "follower" : "Consul", w->host[i].vote.fenced ? ", fenced" :
 		    "", (unsigned long long)s->term);
 		for (const struct entry *e = s->entry; e < s->entry + s->n; e++)
-			printf(e->members != 0 ? " %u(%#x,%#x)" : " %u", e->term,
+			printf(e->members != 0 ? " %u(%#x,%#x)" : " %u",
+			    e->term,
 			    e->members, e->voters);
 		putchar('\n');
 	}
@@ -117,7 +118,8 @@ one_in(unsigned n)
 static bool
 is_majority(unsigned set, unsigned voters)
 {
-	return 2 * __builtin_popcount(set & voters) > __builtin_popcount(voters);
+	return 2 * __builtin_popcount(set & voters) >
+	    __builtin_popcount(voters);
 }
 
 static bool
@@ -371,8 +373,10 @@ canvass(unsigned self, struct takeover_peer *peers, struct follower_position *p)
 		if (!h->follows && h->leader != NOBODY)
 			peers[i].leader = addresses[h->leader];
 		if (!h->vote.fenced)
-			p[n++] = (struct follower_position){ ids[i], addresses[i],
-			    peers[i].leader, term_at(s, s->n), s->n, !h->follows };
+			p[n++] = (struct follower_position){ ids[i],
+			    addresses[i],
+			    peers[i].leader, term_at(s, s->n), s->n,
+			    !h->follows };
 	}
 	return n;
 }
@@ -422,7 +426,8 @@ replace(unsigned i)
 
 	h->follows = h->vote.follower = true;
 	h->copy = h->files;
-	h->copy.vote = h->copy.n > 0 || h->copy.term > 0 ? COPY_VOTE_UNKNOWN : 0;
+	h->copy.vote = h->copy.n > 0 || h->copy.term > 0 ? COPY_VOTE_UNKNOWN :
+	    0;
 	restart(i);
 }
 
@@ -486,7 +491,8 @@ advance_commit(unsigned i)
 	unsigned	 holders;
 
 	h->match[i] = s->n;
-	for (unsigned n = s->n; n > h->commit && term_at(s, n) == s->term; n--) {
+	for (unsigned n = s->n; n > h->commit && term_at(s, n) == s->term;
+	    n--) {
 		holders = 0;
 		EACH(k, ALL)
 			holders |= h->match[k] >= n ? BIT(k) : 0;
@@ -561,7 +567,8 @@ static void
 replicate(unsigned i, unsigned to)
 {
 	const struct host	*h = &w->host[i];
-	struct consul_request	 q = request_of(i, CONSUL_APPEND, h->next[to] - 1);
+	struct consul_request	 q = request_of(i, CONSUL_APPEND,
+	    h->next[to] - 1);
 	struct log_snapshot	 s;
 	struct wbuf		 b = { 0 };
 
@@ -575,7 +582,8 @@ replicate(unsigned i, unsigned to)
 		q.len = s.data_len;
 	} else {
 		while (q.index + q.nentries < h->files.n && q.nentries < 3)
-			put_entry(&b, &h->files, (unsigned)(q.index + ++q.nentries));
+			put_entry(&b, &h->files,
+			    (unsigned)(q.index + ++q.nentries));
 		q.data = b.p;
 		q.len = b.len;
 		q.commit = h->commit;
@@ -777,7 +785,8 @@ deliver(unsigned at)
 	consul_response_get(&r, &a);
 	if (m.life == sender->life && sender->follows) {
 		caretaker_response(&sender->core, addresses[m.to],
-		    q.type == CONSUL_TIMEOUT_NOW ? sender->core.log.term : q.term,
+		    q.type == CONSUL_TIMEOUT_NOW ? sender->core.log.term :
+		    q.term,
 		    ok ? &a : NULL, w->now);
 		follower_proceed(m.from);
 	} else if (m.life == sender->life && ok)
@@ -913,8 +922,10 @@ START_TEST(no_committed_entry_is_lost)
 	    "back, %u takeovers\n", totals.handovers, totals.promotions,
 	    totals.snapshots, totals.put_back, totals.takeovers);
 	fflush(stdout);
-	ck_assert(runs < 100 || (totals.handovers > 0 && totals.promotions > 0 &&
-	    totals.snapshots > 0 && totals.put_back > 0 && totals.takeovers > 0));
+	ck_assert(runs < 100 || (totals.handovers > 0 && totals.promotions >
+	    0 &&
+	    totals.snapshots > 0 && totals.put_back > 0 && totals.takeovers >
+	    0));
 }
 END_TEST
 

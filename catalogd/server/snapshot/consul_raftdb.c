@@ -227,7 +227,8 @@ on_setting(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
 	if (len != sizeof(t->term) || !mp_raw_is(key, keylen, "CurrentTerm"))
 		return 0;
 	for (size_t i = 0; i < len; i++)
-		t->term = t->term << 8 | value[t->little_endian ? len - 1 - i : i];
+		t->term = t->term << 8 |
+		    value[t->little_endian ? len - 1 - i : i];
 	return 0;
 }
 
