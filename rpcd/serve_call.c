@@ -454,7 +454,7 @@ callers(const struct client *c)
 static bool
 relays_unknown(const struct serve_call *sc)
 {
-	return sc->client->serve->relay != NULL && !sc->client->anybody &&
+	return sc->client->serve->relay != NULL &&
 	    method_find(sc->header.method) == NULL;
 }
 
