@@ -7,7 +7,7 @@
  *	Status.DiscoServer	A standby returns its vote, which ends the poll.
  *				A Consul server does not know the method.
  *	Status.Leader
- *	Status.RaftStats	This is sent only to Consul's servers.
+ *	Status.RaftStats
  *
  * Consul logs the first call as an error, so a known Consul server does not get
  * it until it has been silent, or gossip shows that it runs disco.
@@ -35,6 +35,9 @@ struct contact {
 	char			*member;	/* its gossip name, or NULL */
 	char			*id;		/* of that member */
 	bool			 disco;		/* Its tags show disco. */
+	bool			 took_over;
+	/* It has been in the configuration since it joined gossip. */
+	bool			 listed;
 	bool			 refused;	/* the last connection */
 	uint64_t		 heard_ms;	/* or when it was added */
 	uint64_t		 generation;	/* as of the poll's start */
@@ -152,6 +155,8 @@ finish(struct contact *c, enum takeover_kind kind)
 	c->last.kind = kind;
 	c->last.examined &= fresh;
 	c->next = (struct takeover_peer){ .address = c->last.address };
+	if (c->member != NULL && tail_at(cv->env.tail, c->last.address) != NULL)
+		c->listed = true;
 	if (kind != TAKEOVER_SILENT)
 		c->heard_ms = ev_now(cv->env.ev);
 	ev_timer_set(c->timer, !fresh ? 0 : cv->urgent ? URGENT_MS : POLL_MS);
@@ -214,11 +219,11 @@ on_stats(enum call_status status, const char *error, const uint8_t *body,
 		fail(c, error);
 		return;
 	}
-	c->next.examined = true;
+	c->next.examined = c->next.kind == TAKEOVER_CONSUL;
 	c->next.term = stats.last_term;
 	c->next.index = stats.last_index;
 	schema_clear(&raft_stats_schema, &stats);
-	finish(c, TAKEOVER_CONSUL);
+	finish(c, c->next.kind);
 }
 
 static void
@@ -238,10 +243,7 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	}
 	c->next.leader = n > 0 ? xmemdup_str(leader, n) : xstrdup("");
-	if (c->next.kind == TAKEOVER_CONSUL)
-		ask(c, "Status.RaftStats", NULL, NULL, on_stats);
-	else
-		finish(c, c->next.kind);
+	ask(c, "Status.RaftStats", NULL, NULL, on_stats);
 }
 
 static void
@@ -334,7 +336,8 @@ canvass_member(struct canvass *cv, const struct member *m)
 		if (c->member != NULL && strcmp(c->member, m->name) == 0) {
 			str_set(&c->member, NULL);
 			str_set(&c->id, NULL);
-			c->disco = false;
+			c->disco = c->took_over = false;
+			c->listed &= m->status == MEMBER_ALIVE;
 		}
 	}
 	if (strcmp(membership_tag(m, "role"), "consul") == 0)
@@ -349,6 +352,7 @@ canvass_member(struct canvass *cv, const struct member *m)
 	str_set(&c->id, membership_tag(m, "id"));
 	c->disco = strmap_get(&m->tags, "disco") != NULL ||
 	    strmap_get(&m->tags, TAG_STANDBY) != NULL;
+	c->took_over = strmap_get(&m->tags, TAG_TAKEOVER) != NULL;
 }
 
 void
@@ -379,6 +383,8 @@ canvass_list(const struct canvass *cv,
 		c = cv->contacts[i];
 		peers[i] = c->last;
 		peers[i].id = c->id;
+		peers[i].took_over = c->took_over;
+		peers[i].newcomer = c->member != NULL && !c->listed;
 		peers[i].gone = c->refused ||
 		    ev_now(cv->env.ev) - c->heard_ms >= cv->env.timeout_ms;
 	}

@@ -44,6 +44,17 @@ struct survey {
 	size_t				npeers, npositions;
 };
 
+/* Returns true if the last trial import rules out a takeover. */
+static bool
+is_blocked(const struct takeover *t)
+{
+	const struct trial_result	*r = trial_result(t->trial);
+
+	return r->error != NULL ||
+	    (r->features != NULL && !t->state.accept_loss);
+}
+
+/* While the takeover is blocked, even a server that has just left is welcome. */
 static void
 take_survey(const struct takeover *t, struct survey *s)
 {
@@ -56,7 +67,8 @@ take_survey(const struct takeover *t, struct survey *s)
 			continue;
 		s->position[s->npositions++] = (struct follower_position){
 			p->id, p->address, p->leader, p->term, p->index,
-			p->kind == TAKEOVER_CONSUL
+			p->kind == TAKEOVER_CONSUL,
+			p->newcomer || (t->trial != NULL && is_blocked(t))
 		};
 	}
 }
@@ -77,6 +89,8 @@ own_vote(const struct takeover *t)
 	vote.tail = *own_tail(t);
 	vote.follower = t->voter != NULL;
 	vote.ready = t->ready;
+	/* A restarted catalogd may still be writing its last entries. */
+	vote.fenced &= t->voter == NULL || voter_is_idle(t->voter);
 	return vote;
 }
 
@@ -93,16 +107,6 @@ request_step(struct takeover *t, enum takeover_action action,
 	ipc_send(child_parent(t->catalogd->child), IMSG_TAKEOVER, 0, w.p, w.len,
 	    -1);
 	wb_free(&w);
-}
-
-/* Returns true if the last trial import rules out a takeover. */
-static bool
-is_blocked(const struct takeover *t)
-{
-	const struct trial_result	*r = trial_result(t->trial);
-
-	return r->error != NULL ||
-	    (r->features != NULL && !t->state.accept_loss);
 }
 
 /* ---- the decision ---- */
@@ -177,7 +181,7 @@ follow(struct takeover *t, const struct survey *s)
 	tried = trial_review(t->trial, &core->log, d.consul_gone && quiet,
 	    is_blocked(t));
 	t->ready = d.consul_gone && quiet && tried && !is_blocked(t);
-	voter_review(t->voter, s->position, s->npositions, is_blocked(t));
+	voter_review(t->voter, s->position, s->npositions);
 	d = decide(t, s);
 	if (d.action == TAKEOVER_FENCE)
 		retire(t, s);

@@ -50,6 +50,11 @@ takeover_describe_wait(const struct takeover_decision *d, const char *data_dir)
 			xasprintf(&text, "The server at %s is not ready to "
 			    "take over.", d->subject);
 		break;
+	case WAIT_OTHER_CLUSTER:
+		xasprintf(&text, "The disco server at %s belongs to a cluster "
+		    "that lacks this server's data. To join that cluster "
+		    "anyway, empty this server's data directory.", d->subject);
+		break;
 	case WAIT_CONFIRMATION:
 		text = xstrdup("disco's servers have enough votes, but some "
 		    "have not confirmed theirs.");

@@ -220,9 +220,13 @@ takeover_init(struct parent *p)
 	    (cfg->restore != NULL || founding_has_new_keys(p)));
 	if (!has_state)
 		check_copy(p);
-	if (vote->fenced || vote->follower)
-		renew_fence(p, has_state ||
-		    (!cfg->restore_found && !vote->follower));
+	/* A restore can still fail, so it spends the vote only afterwards. */
+	if (vote->fenced || vote->follower) {
+		renew_fence(p, standby_has_log(p) ||
+		    (!has_state && !cfg->restore_found && !vote->follower));
+		if (has_state && !vote->spent)
+			return;
+	}
 	if (!vote->spent && (has_state || !find_vote(p))) {
 		takeover_clear(p);
 		return;

@@ -133,6 +133,20 @@ outgoing_done(struct stream *s, void *arg)
 }
 
 static void
+on_secured(struct stream *s, void *arg)
+{
+	struct outgoing		*o = arg;
+	const struct rpc_tls	*tls = o->from->tls;
+
+	if (tls->server_cas != NULL && tls_set_checks_names(tls->set) &&
+	    !tls_layer_has_anchor(stream_layer(s), tls->server_cas))
+		outgoing_fail(o, "TLS: the server's certificate was not issued "
+		    "by a configured CA");
+	else
+		outgoing_done(s, o);
+}
+
+static void
 on_connected(struct stream *s, void *arg)
 {
 	struct outgoing		*o = arg;
@@ -158,7 +172,7 @@ on_connected(struct stream *s, void *arg)
 		return;
 	}
 	stream_deadline(s, HANDSHAKE_MS);
-	stream_secure(s, &tls_layer, layer, outgoing_done);
+	stream_secure(s, &tls_layer, layer, on_secured);
 }
 
 /* Bytes before our type byte: a server never speaks first. */

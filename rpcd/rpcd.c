@@ -93,10 +93,14 @@ join_tls(struct rpcd *r, char *err, size_t errlen)
 	rc = rpc_tls_load(&r->tls, &t, str_or(r->agent.datacenter, ""),
 	    str_or(r->agent.domain, ""), err, errlen);
 	schema_clear(&conf_tls_schema, &t);
-	/* Consul's Connect CA signs any name that a client asks for. */
-	if (rc == 0 && r->tls.set != NULL && r->agent.follower &&
-	    r->conf.trusts_ca)
-		rpc_tls_set_server_cas(&r->tls, str_or(r->conf.tls.ca, ""));
+	/*
+	 * Consul's Connect CA signs any name that a client asks for, and those
+	 * certificates outlive the takeover.
+	 */
+	if (rc == 0 && r->tls.set != NULL && r->agent.takeover &&
+	    r->conf.trusts_ca && str_empty(r->agent.secure) &&
+	    !str_empty(r->conf.tls.ca))
+		rpc_tls_set_server_cas(&r->tls, r->conf.tls.ca);
 	if (r->hand != NULL)
 		hand_review_streams(r->hand);
 	return rc;

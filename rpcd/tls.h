@@ -15,7 +15,7 @@ struct rpc_tls {
 	struct tls_set	*set;		/* NULL: no TLS at all */
 	char		*name;		/* server.<datacenter>.<domain> */
 	char		*domain;	/* without a dot at its end */
-	/* If this is set, only these CAs can certify a caller as a server. */
+	/* If this is set, only these CAs can certify a peer as a server. */
 	STACK_OF(X509)	*server_cas;
 };
 

@@ -5,7 +5,8 @@
  * It copies its log to the voters and to the heir, and sends TimeoutNow once the
  * heir and a majority have all of it.  It never reports an entry as committed.
  * If the heir has no vote, it first appends a no-op, and when a majority has
- * that, a configuration in which the heir votes.
+ * that, a configuration in which the heir votes.  The no-op also replaces the
+ * entries of an heir that is ahead.
  */
 #include <bsd/string.h>
 
@@ -18,6 +19,7 @@
 #define STAND_MS	500	/* the longest random wait before standing */
 #define RETRY_MS	250	/* after a failed request */
 #define ELECTION_MIN_MS	1000
+#define PATIENCE	5	/* heartbeat timeouts, for two elections */
 #define BATCH_ENTRIES	64
 #define BATCH_BYTES	(4u << 20)
 #define BYTES_PER_MS	256	/* the slowest transfer that is waited for */
@@ -106,7 +108,7 @@ advance(struct follower_core *f, uint64_t now)
 	if (f->role == FOLLOWER_CANDIDATE && has_majority(f)) {
 		f->role = FOLLOWER_CARETAKER;
 		f->caretaker.deadline_ms = now + f->timeout_ms;
-		if (!heir_votes)
+		if (f->caretaker.needs_no_op)
 			append_own(f, CONSUL_NO_OP, &nothing);
 	} else if (f->role == FOLLOWER_CARETAKER && !heir_votes &&
 	    is_replicated(f))
@@ -128,8 +130,7 @@ reports_leader(const struct follower_core *f, const struct follower_position *p)
 
 /* Returns 0 for a server that cannot be the heir, and more for a better one. */
 static int
-rank(const struct follower_core *f, const struct follower_position *p,
-    bool adopt)
+rank(const struct follower_core *f, const struct follower_position *p)
 {
 	const struct consul_tail	*tail = &f->log.tail;
 	const struct raft_server	*s = tail_at(tail, p->address);
@@ -139,23 +140,36 @@ rank(const struct follower_core *f, const struct follower_position *p,
 	if (s != NULL && strcasecmp(s->id, f->id) != 0 &&
 	    (str_empty(p->id) || strcasecmp(s->id, p->id) == 0))
 		return s->voter ? 3 : 2;
-	return adopt && s == NULL && !str_empty(p->id) &&
+	return p->welcome && s == NULL && !str_empty(p->id) &&
 	    tail_find(tail, p->id) == NULL &&
 	    tail->servers.n < TAKEOVER_SERVERS_MAX;
 }
 
-/* Returns NULL if Consul has a leader, or a voter that can win by itself. */
+static bool
+has_leader(const struct follower_core *f, const struct follower_position *p,
+    size_t n, uint64_t now)
+{
+	for (size_t i = 0; i < n; i++)
+		if (p[i].consul && reports_leader(f, &p[i]))
+			return true;
+	return follower_hears_leader(f, now, FOLLOWER_QUIET_MS);
+}
+
+/*
+ * Returns NULL while a Consul voter can be expected to win by itself.  One that
+ * has stored its own removal never stands.
+ */
 static const struct follower_position *
 choose_heir(const struct follower_core *f, const struct follower_position *p,
-    size_t n, bool adopt)
+    size_t n, uint64_t now)
 {
 	const struct follower_position	*heir = NULL;
 	int				 best = 0, r;
 
 	for (size_t i = 0; i < n; i++) {
-		r = rank(f, &p[i], adopt);
-		if ((p[i].consul && reports_leader(f, &p[i])) || (r == 3 &&
-		    follower_compare(f, p[i].term, p[i].index) >= 0))
+		r = rank(f, &p[i]);
+		if (r == 3 && now < f->caretaker.patience_ms &&
+		    follower_compare(f, p[i].term, p[i].index) >= 0)
 			return NULL;
 		if (r > best || (r == best && heir != NULL &&
 		    p[i].index > heir->index)) {
@@ -191,6 +205,9 @@ stand(struct follower_core *f, const struct follower_position *heir,
 	f->role = FOLLOWER_CANDIDATE;
 	f->caretaker.deadline_ms = now + ELECTION_MIN_MS + f->timeout_ms / 4;
 	f->caretaker.n = 0;
+	f->caretaker.patience_ms = now + PATIENCE * f->timeout_ms;
+	f->caretaker.needs_no_op = own == NULL || !own->voter ||
+	    follower_compare(f, heir->term, heir->index) > 0;
 	f->outdated.step = OUTDATED_NONE;
 	add_peer(f, own != NULL ? own->id : heir->id, heir->address,
 	    heir->index);
@@ -204,7 +221,7 @@ stand(struct follower_core *f, const struct follower_position *heir,
 
 void
 caretaker_review(struct follower_core *f, const struct follower_position *p,
-    size_t n, bool adopt, uint64_t now)
+    size_t n, uint64_t now)
 {
 	struct caretaker		*c = &f->caretaker;
 	const struct follower_position	*heir = NULL;
@@ -214,11 +231,12 @@ caretaker_review(struct follower_core *f, const struct follower_position *p,
 			step_down(f, now);
 		return;
 	}
+	if (c->patience_ms == 0 || has_leader(f, p, n, now))
+		c->patience_ms = now + PATIENCE * f->timeout_ms;
+	else if (is_voter(f, f->id))
+		heir = choose_heir(f, p, n, now);
 	if (now < c->stand_ms)
 		return;
-	if (is_voter(f, f->id) &&
-	    !follower_hears_leader(f, now, FOLLOWER_QUIET_MS))
-		heir = choose_heir(f, p, n, adopt);
 	if (heir == NULL)
 		c->stand_ms = 0;
 	else if (c->stand_ms == 0)

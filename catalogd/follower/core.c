@@ -11,7 +11,8 @@
 #include "common/base/util.h"
 
 #define REFUSE_MS	2000	/* The leader has not begun to send by then. */
-#define ASK_AGAIN_MS	60000
+#define ASK_AGAIN_MS	60000	/* It doubles while the log stays long. */
+#define DOUBLINGS_MAX	4
 /* A voter that is this close to the follower counts as current. */
 #define TRAILING_MAX	1000
 
@@ -261,8 +262,15 @@ follower_review_size(struct follower_core *f, const struct follower_position *p,
 {
 	const struct consul_tail	*tail = &f->log.tail;
 
-	if ((f->log.n < f->entries_max && f->log.bytes < FOLLOWER_BYTES_MAX) ||
-	    now < f->ask_ms ||
+	if (f->log.n < f->entries_max && f->log.bytes < FOLLOWER_BYTES_MAX) {
+		f->ask_ms = f->asked = 0;
+		return;
+	}
+	/* Several followers reach the limit at the same moment. */
+	if (f->ask_ms == 0)
+		f->ask_ms = now +
+		    rng_below(&f->rng, (uint32_t)f->timeout_ms * 4);
+	if (now < f->ask_ms ||
 	    !follower_hears_leader(f, now, FOLLOWER_QUIET_MS))
 		return;
 	/* A voter that stays away must not let the log grow without end. */
@@ -272,7 +280,10 @@ follower_review_size(struct follower_core *f, const struct follower_position *p,
 	    tail->index - TRAILING_MAX : 0))
 		return;
 	f->refuse_ms = now + REFUSE_MS;
-	f->ask_ms = now + ASK_AGAIN_MS + rng_below(&f->rng, ASK_AGAIN_MS);
+	f->ask_ms = now + ((uint64_t)ASK_AGAIN_MS << f->asked) +
+	    rng_below(&f->rng, ASK_AGAIN_MS);
+	if (f->asked < DOUBLINGS_MAX)
+		f->asked++;
 }
 
 const struct follower_position *

@@ -40,6 +40,8 @@ struct follower_position {
 	const char	*leader;	/* NULL if it knows none */
 	uint64_t	 term, index;	/* of its last entry */
 	bool		 consul;	/* It is not a follower. */
+	/* It may be added to a configuration that lacks it. */
+	bool		 welcome;
 };
 
 /* A server that the candidate or caretaker sends requests to. */
@@ -58,6 +60,9 @@ struct caretaker {
 	/* The first one is the heir: the Consul server that is to lead. */
 	struct caretaker_peer	 peer[TAKEOVER_SERVERS_MAX + 1];
 	size_t			 n;
+	bool			 needs_no_op;
+	/* Until then, a Consul voter that could win is left to do so. */
+	uint64_t		 patience_ms;
 	uint64_t		 stand_ms;	/* the next candidacy, or 0 */
 	uint64_t		 deadline_ms;	/* of this role */
 };
@@ -86,7 +91,8 @@ struct follower_core {
 	uint64_t		 commit;
 	/* Entries are refused until then, so that a snapshot comes. */
 	uint64_t		 refuse_ms;
-	uint64_t		 ask_ms;	/* the earliest next attempt */
+	uint64_t		 ask_ms;	/* the next attempt, or 0 */
+	unsigned		 asked;		/* since the log was last short */
 	struct caretaker	 caretaker;
 	struct outdated_leader	 outdated;
 };
@@ -126,11 +132,10 @@ const char *follower_release_obstacle(const struct follower_core *,
 
 /*
  * Stands for election if only this follower can give Consul a leader, and ends a
- * spell that has taken too long.  With `adopt`, the heir may be a Consul server
- * that the configuration lacks.  Call this a few times per second.
+ * spell that has taken too long.  Call this a few times per second.
  */
 void caretaker_review(struct follower_core *, const struct follower_position *,
-    size_t n, bool adopt, uint64_t now);
+    size_t n, uint64_t now);
 /* Has a leader of an older term elected again, if this term has no leader. */
 void caretaker_note_outdated(struct follower_core *, const char *address,
     uint64_t now);

@@ -156,8 +156,7 @@ relay_timeout(struct voter *f, const struct follower_position *p, size_t n)
 }
 
 void
-voter_review(struct voter *f, const struct follower_position *p, size_t n,
-    bool adopt)
+voter_review(struct voter *f, const struct follower_position *p, size_t n)
 {
 	uint64_t	now = ev_now(f->env.ev);
 
@@ -168,7 +167,7 @@ voter_review(struct voter *f, const struct follower_position *p, size_t n,
 	follower_review_size(&f->core, p, n, now);
 	if (copy_disk_is_busy(f->disk))
 		return;
-	caretaker_review(&f->core, p, n, adopt, now);
+	caretaker_review(&f->core, p, n, now);
 	proceed(f);
 }
 

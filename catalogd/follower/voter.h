@@ -40,7 +40,7 @@ void voter_dialed(struct voter *, uint32_t id, int fd);
 
 /* Acts on what the other servers have reported; see caretaker_review(). */
 void voter_review(struct voter *, const struct follower_position *,
-    size_t n, bool adopt);
+    size_t n);
 /*
  * Makes a Consul server that has removed itself forward its calls to this host,
  * for one heartbeat timeout.

@@ -128,18 +128,23 @@ suffices(const struct votes *set, struct takeover_decision *d)
 
 /* ---- whether Consul has gone ---- */
 
-/* Returns the address of a server in the log that may run Consul, or NULL. */
+/*
+ * Returns the address of a server that may run Consul, or NULL.  One that has
+ * removed itself does not count, unless it has returned since.
+ */
 static const char *
 find_consul(const struct votes *set, const struct view *v)
 {
 	const struct consul_tail	*log = &newest_of(set)->tail;
 	const struct takeover_peer	*p;
+	bool				 listed;
 
-	for (p = v->peers; p < v->peers + v->n; p++)
-		if ((p->kind == TAKEOVER_CONSUL ||
-		    (p->kind == TAKEOVER_SILENT && !p->gone)) &&
-		    tail_at(log, p->address) != NULL)
+	for (p = v->peers; p < v->peers + v->n; p++) {
+		listed = tail_at(log, p->address) != NULL;
+		if ((p->kind == TAKEOVER_CONSUL && (listed || p->newcomer)) ||
+		    (p->kind == TAKEOVER_SILENT && listed && !p->gone))
 			return p->address;
+	}
 	return NULL;
 }
 
@@ -247,8 +252,14 @@ takeover_decide(const struct takeover_vote *self,
 	for (p = peers; p < peers + n; p++)
 		if (p->kind == TAKEOVER_UNASKED)
 			return waiting(d, WAIT_RESPONSES, p->address);
-	for (p = peers; p < peers + n; p++)
-		if (p->kind == TAKEOVER_DISCO && !str_empty(p->leader))
+	for (p = peers; p < peers + n; p++) {
+		if (p->kind != TAKEOVER_DISCO || str_empty(p->leader))
+			continue;
+		/* An import continues the indexes of Consul's log. */
+		if (self->spent || p->took_over || p->index >= self->tail.index)
 			return decided(d, TAKEOVER_JOIN, p->address);
+		if (d.action == TAKEOVER_WAIT && d.wait == WAIT_VOTES)
+			d = waiting(d, WAIT_OTHER_CLUSTER, p->address);
+	}
 	return d;
 }

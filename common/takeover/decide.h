@@ -28,6 +28,10 @@ struct takeover_peer {
 	char			*id;	/* from gossip, or NULL */
 	/* It refuses connections, or has been silent for a heartbeat timeout. */
 	bool			 gone;
+	/* Its tags say that its cluster has taken over from Consul. */
+	bool			 took_over;
+	/* It is alive in gossip, and has not been a server since it joined. */
+	bool			 newcomer;
 	/* The last entry of its log is known. */
 	bool			 examined;
 	uint64_t		 term, index;
@@ -50,6 +54,7 @@ enum takeover_wait {
 	WAIT_VOTES,		/* The standbys have too few votes. */
 	WAIT_CONSUL_REMAINS,	/* The subject may still run Consul. */
 	WAIT_NOT_READY,		/* The subject, or else this one, is not ready. */
+	WAIT_OTHER_CLUSTER,	/* The subject's cluster lacks Consul's data. */
 	WAIT_CONFIRMATION,	/* Other standbys must fence or delegate. */
 	WAIT_SUCCESSOR,		/* The subject has this standby's vote. */
 	WAIT_SPENT		/* This standby can only join. */

@@ -41,8 +41,9 @@ check_log(const struct consul_copy *c)
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
-	const struct follower_position	 heir = { "b", "b:1", NULL, 0, 0,
-	    true };
+	const struct follower_position	 heir = {
+		.id = "b", .address = "b:1", .consul = true, .welcome = true
+	};
 	struct consul_copy		 copy = { 0 };
 	struct follower_core		*f = malloc(sizeof(*f));
 	struct consul_request		 q;
@@ -69,7 +70,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	rb_init(&r, p, n);
 	consul_response_get(&r, &a);
 	for (int step = 0; step < 12; step++) {
-		caretaker_review(f, &heir, 1, true, now += 400);
+		caretaker_review(f, &heir, 1, now += 400);
 		if ((to = caretaker_next(f, now, &q, &room)) != NULL)
 			caretaker_response(f, to, f->log.term, &a, now);
 		check_log(&f->log);

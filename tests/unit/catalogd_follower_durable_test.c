@@ -97,18 +97,27 @@ put_servers(struct wbuf *w)
 	consul_servers_clear(&servers);
 }
 
-/* Opens the follower on a log of Consul's with one entry, in term 1. */
-static void
-open_from_consul(uint64_t origin)
+/* Returns a log of Consul's with one entry, in term 1. */
+static struct consul_copy
+first_entry(uint64_t origin)
 {
-	struct consul_copy	copy = { 1, COPY_VOTE_UNKNOWN, .origin =
-	    origin };
+	struct consul_copy	copy = {
+		.term = 1, .vote = COPY_VOTE_UNKNOWN, .origin = origin
+	};
 	struct wbuf		conf = { 0 };
 
 	put_servers(&conf);
 	copy_append(&copy, &(struct consul_record){ 1, 1, CONSUL_CONFIGURATION,
 	    conf.p, NULL, conf.len, 0 });
 	wb_free(&conf);
+	return copy;
+}
+
+static void
+open_from_consul(uint64_t origin)
+{
+	struct consul_copy	copy = first_entry(origin);
+
 	open_voter(&copy);
 }
 
@@ -323,14 +332,14 @@ serve_call(int *fd, uint64_t term)
 static void
 on_review(void *arg)
 {
-	voter_review(t.voter, arg, 2, false);
+	voter_review(t.voter, arg, 2);
 }
 
 START_TEST(timeout_now_is_passed_on_or_refused)
 {
 	struct follower_position	 p[] = {
-		{ "b", LEADER, LEADER, 2, 2, true },
-		{ "c", OTHER, LEADER, 2, 1, true }
+		{ "b", LEADER, LEADER, 2, 2, true, false },
+		{ "c", OTHER, LEADER, 2, 1, true, false }
 	};
 	struct ev_timer			*timer;
 	int				 fd = -1;
@@ -377,6 +386,33 @@ START_TEST(a_leader_of_an_older_term_is_elected_again)
 }
 END_TEST
 
+/* Its removal is in its own log alone, so it would never stand. */
+START_TEST(a_voter_that_is_ahead_is_not_awaited_for_ever)
+{
+	const struct follower_position	 ahead = {
+		"b", LEADER, NULL, 1, 2, true, false
+	};
+	struct follower_core		*f = xcalloc(1, sizeof(*f));
+	struct consul_copy		 copy = first_entry(0);
+	struct consul_request		 q;
+	struct wbuf			 room = { 0 };
+	uint64_t			 now = 1;
+
+	follower_core_init(f, "a", "a:1", 1000, &copy, 1);
+	while (f->role == FOLLOWER_FOLLOWING && now < 10000)
+		caretaker_review(f, &ahead, 1, now += 100);
+	ck_assert(f->role == FOLLOWER_CANDIDATE && now > 4000);
+	ck_assert_str_eq(caretaker_next(f, now, &q, &room), LEADER);
+	ck_assert_str_eq(caretaker_next(f, now, &q, &room), OTHER);
+	caretaker_response(f, OTHER, 2,
+	    &(struct consul_response){ .term = 2, .ok = true }, now);
+	ck_assert(f->role == FOLLOWER_CARETAKER && copy_term(&f->log, 2) == 2);
+	wb_free(&room);
+	follower_core_clear(f);
+	free(f);
+}
+END_TEST
+
 START_TEST(a_retired_follower_and_bad_input_get_no_answer)
 {
 	begin();
@@ -400,4 +436,5 @@ UNIT_MAIN("catalogd_follower_durable",
     votes_follow_consuls_rules,
     timeout_now_is_passed_on_or_refused,
     a_leader_of_an_older_term_is_elected_again,
+    a_voter_that_is_ahead_is_not_awaited_for_ever,
     a_retired_follower_and_bad_input_get_no_answer)

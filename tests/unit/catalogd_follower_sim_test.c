@@ -376,7 +376,7 @@ canvass(unsigned self, struct takeover_peer *peers, struct follower_position *p)
 			p[n++] = (struct follower_position){ ids[i],
 			    addresses[i],
 			    peers[i].leader, term_at(s, s->n), s->n,
-			    !h->follows };
+			    !h->follows, false };
 	}
 	return n;
 }
@@ -404,6 +404,8 @@ follower_tick(unsigned i)
 	/* Until the faults end, most runs have data that disco cannot import. */
 	bool				 blocked = !w->calm && w->seed % 4 != 0;
 
+	for (size_t k = 0; k < n; k++)
+		p[k].welcome = blocked;
 	h->vote.ready = d.consul_gone && !blocked &&
 	    !follower_hears_leader(&h->core, w->now, FOLLOWER_QUIET_MS);
 	if (d.action == TAKEOVER_FENCE) {
@@ -415,7 +417,7 @@ follower_tick(unsigned i)
 		found(i);
 	follower_review_size(&h->core, p, n, w->now);
 	if (h->copy.n < LOG_MAX - 2)
-		caretaker_review(&h->core, p, n, blocked, w->now);
+		caretaker_review(&h->core, p, n, w->now);
 	follower_proceed(i);
 }
 

@@ -598,6 +598,34 @@ START_TEST(a_fenced_follower_is_not_left_alone)
 }
 END_TEST
 
+START_TEST(a_consul_server_that_has_returned_is_awaited)
+{
+	struct reports	r;
+
+	three_voters(&r);
+	r.peer[0].vote.tail.servers.n = r.peer[1].vote.tail.servers.n = 2;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_FENCE);
+	r.peer[2].newcomer = true;
+	WAITS(&r, WAIT_CONSUL_REMAINS);
+}
+END_TEST
+
+START_TEST(a_cluster_without_the_data_is_not_joined)
+{
+	struct reports	r;
+
+	three_voters(&r);
+	r.peer[1].kind = TAKEOVER_DISCO;
+	r.peer[1].leader = addresses[1];
+	WAITS(&r, WAIT_OTHER_CLUSTER);
+	r.peer[1].index = 1;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_JOIN);
+	r.peer[1].index = 0;
+	r.peer[1].took_over = true;
+	ck_assert_int_eq(decide_a(&r).action, TAKEOVER_JOIN);
+}
+END_TEST
+
 START_TEST(spent_vote_only_joins)
 {
 	struct reports	r;
@@ -676,5 +704,7 @@ UNIT_MAIN("common_takeover",
     half_of_the_votes_or_an_empty_log_is_too_little,
     a_fenced_follower_is_not_left_alone,
     fence_keeps_the_state_of_a_follower,
+    a_consul_server_that_has_returned_is_awaited,
+    a_cluster_without_the_data_is_not_joined,
     spent_vote_only_joins,
     fence_keeps_the_vote)
