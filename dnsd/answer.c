@@ -251,9 +251,10 @@ put_ns(struct answering *a, enum section s)
 {
 	const struct view	*v;
 	const struct inst	*i;
-	struct owner		 zone = { a->conf->zone.domain,
-				    a->conf->zone.domain_len, 0 };
-	struct owner		 target[NS_MAX];
+	uint8_t			 names[NS_MAX + 1][DNS_NAME_MAX];
+	struct owner		 zone = own_name(a, a->conf->zone.domain,
+				    a->conf->zone.domain_len, names[NS_MAX]);
+	struct owner		 node, target[NS_MAX];
 	const struct inst	*server[NS_MAX];
 	struct question		 any_tag = { .kind = Q_SERVICE };
 	size_t			 k, m, n = 0;
@@ -264,8 +265,9 @@ put_ns(struct answering *a, enum section s)
 	m = candidates(a, v, &any_tag, DNS_T_SRV, &any);
 	for (k = 0; k < m && n < NS_MAX; k++) {
 		i = draw(a, v, k, m);
-		if (i->node_len == 0 || !put_named(a, s, &zone, DNS_T_NS,
-		    a->conf->node_ttl, i->node, i->node_len, &target[n]))
+		node = own_name(a, i->node, i->node_len, names[n]);
+		if (node.len == 0 || !put_named(a, s, &zone, DNS_T_NS,
+		    a->conf->node_ttl, node.name, node.len, &target[n]))
 			continue;
 		server[n++] = i;
 	}

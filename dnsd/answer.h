@@ -22,6 +22,7 @@ struct answer_conf {
 	uint32_t	 a_record_limit;	/* 0: none */
 	bool		 only_passing, truncate, node_meta_txt, compress;
 	bool		 recursion, service_txt, nearest_first;
+	bool		 alt_targets;		/* CONSUL_TARGET_DOMAIN */
 	char		*node;			/* this agent's name */
 	struct dns_ttl_vec service_ttl;
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/duration.h"
+#include "common/response/consul_version.h"
 #include "dnsd/answer.h"
 
 static uint32_t
@@ -53,6 +54,7 @@ answer_conf_set(struct answer_conf *c, const struct conf_agent *a,
 	c->node_meta_txt = d->node_meta_txt;
 	c->service_txt = d->service_txt;
 	c->nearest_first = d->nearest_first;
+	c->alt_targets = consul_version_has(a->version, CONSUL_TARGET_DOMAIN);
 	str_set(&c->node, a->node_name);
 	c->compress = !d->disable_compression;
 	c->recursion = d->recursors.n > 0;

@@ -80,6 +80,13 @@ bool put_txt(struct answering *, enum section, struct owner *,
     const struct inst *, uint32_t ttl);
 void put_soa(struct answering *, enum section);
 
+/*
+ * Returns the owner for a name that we have made, such as that of a node.  If the
+ * response uses alt_domain, the name is in buf, which has DNS_NAME_MAX bytes.
+ */
+struct owner own_name(const struct answering *, const uint8_t *name, size_t len,
+    uint8_t *buf);
+
 /* answer_pick.c */
 /* Finds a view.  NULL: wait or fail is set, or there is no such name. */
 const struct view *lookup(struct answering *, enum view_kind,

@@ -1,7 +1,25 @@
 /*
  * Records of an answer, one by one: see answer_i.h.
  */
+#include <string.h>
+
 #include "dnsd/answer_i.h"
+
+/* Views have names under the main domain.  One that would not fit stays there. */
+struct owner
+own_name(const struct answering *a, const uint8_t *name, size_t len,
+    uint8_t *buf)
+{
+	const struct dns_zone	*z = &a->conf->zone;
+	size_t			 n = len - z->domain_len;
+
+	if (!a->conf->alt_targets || !a->question.alt || len < z->domain_len ||
+	    n + z->alt_len > DNS_NAME_MAX)
+		return (struct owner){ name, len, 0 };
+	memcpy(buf, name, n);
+	memcpy(buf + n, z->alt, z->alt_len);
+	return (struct owner){ buf, n + z->alt_len, 0 };
+}
 
 void
 put_owner(struct answering *a, const struct owner *o)
@@ -96,10 +114,12 @@ put_soa(struct answering *a, enum section s)
 	const struct answer_conf *c = a->conf;
 	struct dw_mark	 m = dw_mark(&a->w);
 	size_t		 at;
-	uint8_t		*p;
+	uint8_t		*p, buf[DNS_NAME_MAX];
+	struct owner	 zone = own_name(a, c->zone.domain, c->zone.domain_len,
+			    buf);
 
 	if (s == ANSWERS)
-		dw_name(&a->w, c->zone.domain, c->zone.domain_len);
+		dw_name(&a->w, zone.name, zone.len);
 	else
 		dw_name(&a->w, a->q.qname + off, a->q.qname_len - off);
 	dw_fixed(&a->w, DNS_T_SOA, c->min_ttl, 0);

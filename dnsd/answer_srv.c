@@ -34,27 +34,36 @@ srv_set_add(struct srv_set *set, uint32_t target_id, uint16_t port)
 	return true;
 }
 
+/* A host name that was registered as the address keeps its domain. */
+static struct owner
+target_of(const struct answering *a, const struct inst *i, size_t off,
+    uint8_t buf[DNS_NAME_MAX])
+{
+	struct owner	target = { i->target, i->target_len, 0 };
+
+	if (i->glue != INST_HOST)
+		target = own_name(a, i->target, i->target_len, buf);
+	target.off = off;
+	return target;
+}
+
 /* RFC 2782: the target is not compressed. */
 static bool
 put_srv(struct answering *a, const struct inst *i, uint16_t port, uint32_t ttl,
     struct answer_slot *slot)
 {
 	struct dw_mark	 m = dw_mark(&a->w);
+	uint8_t		 buf[DNS_NAME_MAX];
+	struct owner	 target = target_of(a, i, 0, buf);
 
 	put_owner(a, &a->self);
-	dw_fixed(&a->w, DNS_T_SRV, ttl, (uint16_t)(6 + i->target_len));
+	dw_fixed(&a->w, DNS_T_SRV, ttl, (uint16_t)(6 + target.len));
 	dw_u16(&a->w, 1);	/* priority */
 	dw_u16(&a->w, i->weight);
 	dw_u16(&a->w, port);
 	slot->target_off = a->w.len <= POINTER_MAX ? (uint16_t)a->w.len : 0;
-	dw_bytes(&a->w, i->target, i->target_len);
+	dw_bytes(&a->w, target.name, target.len);
 	return record_done(a, ANSWERS, m);
-}
-
-static struct owner
-target_of(const struct inst *i, const struct answer_slot *s)
-{
-	return (struct owner){ i->target, i->target_len, s->target_off };
 }
 
 /* The addresses of n answered SRV records; false: some did not fit. */
@@ -65,6 +74,7 @@ put_target_addresses(struct answering *a, const struct view *v, size_t n)
 	const struct inst	*i;
 	struct owner		 target;
 	size_t			 k, work = 0;
+	uint8_t			 buf[DNS_NAME_MAX];
 
 	for (k = 0; k < n; k++) {
 		i = &v->inst[s[k].order];
@@ -72,13 +82,13 @@ put_target_addresses(struct answering *a, const struct view *v, size_t n)
 		    s[i->target_id].target_glued == a->env->stamp)
 			continue;
 		s[i->target_id].target_glued = a->env->stamp;
-		target = target_of(i, &s[k]);
+		target = target_of(a, i, s[k].target_off, buf);
 		if (!put_addr(a, ADDITIONAL, &target, i, i->glue, v->ttl))
 			return false;
 	}
 	for (k = 0; k < n && work < GLUE_WORK_MAX; k++) {
 		i = &v->inst[s[k].order];
-		target = target_of(i, &s[k]);
+		target = target_of(a, i, s[k].target_off, buf);
 		if (i->glue == INST_HOST)
 			work += host_glue(a, &target);
 	}
@@ -96,6 +106,7 @@ put_texts(struct answering *a, const struct view *v, size_t n)
 	const struct inst	*i;
 	struct owner		 node;
 	size_t			 k, cap = a->w.cap;
+	uint8_t			 buf[DNS_NAME_MAX];
 
 	if (!a->udp && a->q.edns && a->q.edns_size > DNS_UDP_PLAIN)
 		cap = a->q.edns_size - (a->limit - a->w.cap);
@@ -108,8 +119,8 @@ put_texts(struct answering *a, const struct view *v, size_t n)
 		    s[i->node_id].node_glued == a->env->stamp)
 			continue;
 		s[i->node_id].node_glued = a->env->stamp;
-		node = (struct owner){ i->node, i->node_len,
-		    i->target_is_node ? s[k].target_off : 0 };
+		node = own_name(a, i->node, i->node_len, buf);
+		node.off = i->target_is_node ? s[k].target_off : 0;
 		if (!put_txt(a, ADDITIONAL, &node, i, v->ttl))
 			return;
 	}

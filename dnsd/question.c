@@ -459,7 +459,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	q->form = FORM_PLAIN;
 	q->name_len = q->tag_len = q->addr_len = 0;
 	q->name[0] = q->tag[0] = '\0';
-	q->other_dc = q->apex = false;
+	q->other_dc = q->apex = q->alt = false;
 	q->port = NULL;
 	main_zone = below(qname, len, z->domain, z->domain_len, &off);
 	alt_zone = below(qname, len, z->alt, z->alt_len, &alt);
@@ -470,7 +470,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	}
 	if (!main_zone || (alt_zone && alt < off)) {
 		off = alt;		/* the longer one counts */
-		main_zone = false;
+		q->alt = true;
 	}
 	q->kind = Q_NOTHING;
 	q->part_off = off;

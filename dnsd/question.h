@@ -49,6 +49,7 @@ struct question {
 	char	 name[DNS_NAME_MAX + 1];
 	size_t	 name_len;
 	bool	 other_dc;
+	bool	 alt;		/* The name is under alt_domain. */
 	enum service_form form;		/* Q_SERVICE */
 	char	 tag[DNS_NAME_MAX + 1];		/* folded; "": any */
 	size_t	 tag_len;

@@ -443,6 +443,16 @@ on_gossip_keyring(void *arg, struct ipc *ipc, uint32_t id, void *body)
 	}
 }
 
+/* This is the only operation on keys that apid may request directly. */
+static void
+on_gossip_list_keys(void *arg, struct ipc *ipc, uint32_t id, void *body)
+{
+	struct gossip_keyring	*req = body;
+
+	str_set(&req->operation, "list");
+	on_gossip_keyring(arg, ipc, id, req);
+}
+
 /* ---- Gossip.Coordinates ---- */
 
 static void

@@ -14,6 +14,7 @@
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
+#include "common/response/consul_version.h"
 #include "common/types/acl.h"
 #include "common/types/agent.h"
 #include "common/types/rpc.h"
@@ -138,6 +139,8 @@ ep_agent_members(struct request *r)
 		reply_json(r, jw);
 		return;
 	}
+	if (consul_version_at_least(r->apid->agent.version, "1.9"))
+		add_header(r, "X-Disco-Version", "%s", r->apid->agent.version);
 	ask_members(r, NULL);
 }
 
@@ -214,28 +217,49 @@ keyring_list(struct request *r, const struct keyring_responses *a)
 }
 
 static void
-keyring_done(struct request *r, const uint8_t *body, size_t len)
+keyring_reply(struct request *r, const struct keyring_responses *a)
 {
-	struct keyring_responses	 a;
-	struct wbuf			 text;
-	char				*lines;
-	size_t				 n = 0, i;
+	struct wbuf	 text;
+	char		*lines;
+	size_t		 n = 0, i;
 
-	if (decoded(r, &keyring_responses_schema, body, len, &a) == -1)
-		return;
 	wb_init(&text, 0);
-	for (i = 0; i < a.responses.n; i++)
-		n += keyring_errors(&a.responses.item[i], &text);
+	for (i = 0; i < a->responses.n; i++)
+		n += keyring_errors(&a->responses.item[i], &text);
 	lines = wb_detach_str(&text);
 	if (n > 0)
 		reply_text(r, 500, "%zu error%s occurred:\n%s\n", n,
 		    n == 1 ? "" : "s", lines);
 	else if (r->method == M_GET)
-		keyring_list(r, &a);
+		keyring_list(r, a);
 	else
 		reply_empty(r, 200);
 	free(lines);
+}
+
+static void
+keyring_done(struct request *r, const uint8_t *body, size_t len)
+{
+	struct keyring_responses	 a;
+
+	if (decoded(r, &keyring_responses_schema, body, len, &a) == -1)
+		return;
+	keyring_reply(r, &a);
 	schema_clear(&keyring_responses_schema, &a);
+}
+
+static void
+keyring_listed(struct request *r, const uint8_t *body, size_t len)
+{
+	struct keyring_response		 lan;
+	const struct keyring_responses	 a = {
+		.responses = { .item = &lan, .n = 1 }
+	};
+
+	if (decoded(r, &keyring_response_schema, body, len, &lan) == -1)
+		return;
+	keyring_reply(r, &a);
+	schema_clear(&keyring_response_schema, &lan);
 }
 
 static void
@@ -302,7 +326,10 @@ ep_operator_keyring(struct request *r)
 {
 	struct keyring_request	 q = { 0 };
 	struct keyring_args	 args = { 0 };
+	const struct apid	*a = r->apid;
 	size_t			 i;
+	bool			 on_client = consul_version_has(a->agent.version,
+				    CONSUL_CLIENT_KEYRING);
 
 	r->blame = "Bad request: Request decode failed: ";
 	if (r->method != M_GET &&
@@ -314,10 +341,9 @@ ep_operator_keyring(struct request *r)
 		schema_clear(&keyring_args_schema, &args);
 		return;
 	}
-	if (!r->apid->agent.server && !r->apid->agent.follower)
-		reply_text(r, 500,
-		    "keyring operations must run against a server node");
-	else {
+	/* Servers accept these requests from a client only if ACLs deny. */
+	if (a->agent.server || a->agent.follower ||
+	    (on_client && a->http.acl && !a->http.acl_default_allow)) {
 		for (i = 0; keyring[i].method != r->method; i++)
 			;
 		str_set(&q.operation, keyring[i].operation);
@@ -326,7 +352,13 @@ ep_operator_keyring(struct request *r)
 		str_set(&q.by, r->asker.user);
 		ask_catalogd(r, "Internal.KeyringOperation",
 		    &keyring_request_schema, &q, keyring_done);
-	}
+	} else if (on_client && r->method == M_GET)
+		ask_gossipd(r, "Gossip.ListKeys", &gossip_keyring_schema,
+		    &(struct gossip_keyring){ .relay_factor = q.relay_factor },
+		    keyring_listed);
+	else
+		reply_text(r, 500,
+		    "keyring operations must run against a server node");
 	schema_clear(&keyring_request_schema, &q);
 	schema_clear(&keyring_args_schema, &args);
 }

@@ -25,6 +25,10 @@ enum consul_change {
 	CONSUL_ANY_SESSION_ID,
 	/* connect/authorize gives the same reason with and without ACLs. */
 	CONSUL_AUTHORIZE_REASON,
+	/* SRV targets have the domain of the query, which can be alt_domain. */
+	CONSUL_TARGET_DOMAIN,
+	/* A client agent serves keyring requests. */
+	CONSUL_CLIENT_KEYRING,
 	/* A discovery chain has Default, and partitions in its targets' IDs. */
 	CONSUL_CHAIN_FORM,
 	/* A denial names the token and the missing permission. */

@@ -7,6 +7,7 @@
 
 #include "common/codec/regex.h"
 #include "common/base/util.h"
+#include "common/response/consul_version.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
@@ -87,11 +88,29 @@ agent_cells(const struct json *tags)
 	return cells;
 }
 
+/*
+ * Returns the cell Build, to be freed.  The number in disco's tag only selects
+ * the protocol.  So a later version that the agent presents, which may be NULL,
+ * takes its place.
+ */
+static char *
+build_cell(const struct json *tags, const char *presented)
+{
+	const char	*build = text_of(tags, "build");
+	char		*number = xstrndup(build, strcspn(build, ":"));
+
+	if (build_tag_is_disco(build) && consul_version_valid(presented) &&
+	    strverscmp(presented, number) > 0)
+		str_set(&number, presented);
+	return number;
+}
+
 static void
-member_row(struct table *t, const struct json *m, enum view view)
+member_row(struct table *t, const struct json *m, enum view view,
+    const char *presented)
 {
 	const struct json	*tags = json_get(m, "Tags");
-	const char		*addr = text_of(m, "Addr"), *role, *build;
+	const char		*addr = text_of(m, "Addr"), *role;
 	char			*where, *text, *agent;
 	bool			 v6 = strchr(addr, ':') != NULL;
 
@@ -117,8 +136,7 @@ member_row(struct table *t, const struct json *m, enum view view)
 		free(where);
 		return;
 	}
-	build = text_of(tags, "build");
-	text = xstrndup(build, strcspn(build, ":"));
+	text = build_cell(tags, presented);
 	table_row(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", text_of(m, "Name"),
 	    where, status_name(number_of(m, "Status")), role,
 	    *text == '\0' ? "< 0.3" : text, text_of(tags, "vsn"),
@@ -187,7 +205,7 @@ cmd_members(struct ctl *c, int argc, char **argv)
 	    m = m->next) {
 		state = status_name(number_of(m, "Status"));
 		if (regex_match(re, state, strlen(state))) {
-			member_row(t, m, view);
+			member_row(t, m, view, ans.version);
 			shown++;
 		}
 	}

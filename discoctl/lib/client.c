@@ -30,7 +30,7 @@ struct transfer {
 	bool		 known_leader, from_agents;
 	unsigned long long index;
 	char		*socket;	/* the agent's, if it names one */
-	char		*warning;
+	char		*warning, *version;
 	FILE		*from;
 	curl_off_t	 size;
 	FILE		*to;		/* of a 200; NULL: into out */
@@ -106,6 +106,9 @@ on_header(char *p, size_t size, size_t n, void *arg)
 	} else if ((value = header_value(p, n, "X-Disco-Warning:")) != NULL) {
 		free(t->warning);
 		t->warning = value;
+	} else if ((value = header_value(p, n, "X-Disco-Version:")) != NULL) {
+		free(t->version);
+		t->version = value;
 	} else if ((value = header_value(p, n, "X-Consul-KnownLeader:")) !=
 	    NULL) {
 		t->known_leader = strcmp(value, "true") == 0;
@@ -440,9 +443,11 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 	if (rc != CURLE_OK) {
 		wb_free(&t->out);
 		free(t->warning);
+		free(t->version);
 		return -1;
 	}
 	ans->warning = t->warning;
+	ans->version = t->version;
 	give_query_headers(t, ans);
 	ans->len = t->out.len;
 	ans->body = wb_detach_str(&t->out);
@@ -555,6 +560,7 @@ answer_free(struct answer *ans)
 	json_free(ans->json);
 	free(ans->body);
 	free(ans->warning);
+	free(ans->version);
 	memset(ans, 0, sizeof(*ans));
 }
 

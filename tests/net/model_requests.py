@@ -693,6 +693,7 @@ KINDS = {
     **each(fails(), """Parent.Conditions,
            Parent.Status, Parent.Host, Parent.Reload, Parent.Leave, Parent.DNSLog,
            Parent.Secure, Gossip.Members, Gossip.Join, Gossip.ForceLeave, Gossip.Keyring,
+           Gossip.ListKeys,
            Gossip.Coordinates, Agent.Services, Agent.Service, Agent.Checks, Agent.RegisterService,
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,
            Agent.Maintenance, Agent.CheckRuns, Agent.Untold, Agent.Alone, Agent.Stats,
