@@ -43,10 +43,15 @@ put_datacenters(struct acl_body *b, const struct strs *l)
 }
 
 static void
-warn_of_rules(const char *rules)
+warn_of_rules(const char *rules, const char *argument)
 {
 	char	*warning = acl_rules_warning(rules, ACL_SYNTAX_CURRENT);
 
+	if (argument != NULL && rules[strspn(rules, " \t\r\n")] == '\0' &&
+	    (*argument == '@' || *argument == '-'))
+		fprintf(stderr, "Warning: %s is empty, so the policy now has no "
+		    "rules\n", *argument == '@' ? argument + 1 :
+		    "standard input");
 	if (warning != NULL)
 		fprintf(stderr, "Warning: %s\n", warning);
 	free(warning);
@@ -113,7 +118,7 @@ cmd_policy_create(struct ctl *c, int argc, char **argv)
 		rc = acl_body_send(c, &b, &acl_policy_kind, NULL,
 		    "Failed to create new policy", &view);
 		if (rc == 0)
-			warn_of_rules(rules);
+			warn_of_rules(rules, p.rules);
 		acl_body_clear(&b);
 	}
 	free(rules);
@@ -142,7 +147,7 @@ policy_put(struct ctl *c, const struct policy *p, const char *id,
 	xasprintf(&what, "Error updating policy \"%s\"", id);
 	rc = acl_body_send(c, &b, &acl_policy_kind, id, what, view);
 	if (rc == 0 && rules != NULL)
-		warn_of_rules(rules);
+		warn_of_rules(rules, p->rules);
 	free(what);
 	free(rules);
 	acl_body_clear(&b);

@@ -212,17 +212,22 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 		    "directory\n");
 		return 1;
 	}
-	add_option(&args, "discod", "-validate");
+	for (int k = i; k < argc; k++)
+		service |= is_of_service(argv[k]);
+	/* The agent's name decides some of its defaults and warnings. */
+	if (!service && strcmp(c->prog, "consul") == 0)
+		add_option(&args, "consul", "agent");
+	else
+		strs_add(&args, "discod");
+	strs_add(&args, "-validate");
 	if (environment)
 		strs_add(&args, "-config-env");
 	if (format != NULL)
 		add_option(&args, "-config-format", format);
-	for (; i < argc; i++) {
+	for (; i < argc; i++)
 		add_option(&args, stat(argv[i], &st) == 0 &&
 		    S_ISDIR(st.st_mode) ? "-config-dir" : "-config-file",
 		    argv[i]);
-		service |= is_of_service(argv[i]);
-	}
 	if (service)
 		add_service_options(&args);
 	rc = validate_with(&args, quiet);

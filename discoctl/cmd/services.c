@@ -91,7 +91,7 @@ parse_file(const char *path)
 		free(text);
 		return NULL;
 	}
-	if (n > 4 && strcmp(path + n - 4, ".hcl") == 0) {
+	if (n > 4 && strcasecmp(path + n - 4, ".hcl") == 0) {
 		if (hcl_lone_return(text) > 0)
 			fprintf(stderr, "Warning: %s: line %u: " HCL_LONE_RETURN
 			    "\n", path, hcl_lone_return(text));
@@ -111,6 +111,7 @@ static int
 read_file(const char *path, struct service_def_vec *out)
 {
 	struct json	*root = parse_file(path), *j;
+	size_t		 before = out->n;
 	int		 rc = 0;
 
 	if (root == NULL)
@@ -125,6 +126,8 @@ read_file(const char *path, struct service_def_vec *out)
 		if (read_member(j, path, out) == -1)
 			rc = -1;
 	json_free(root);
+	if (rc == 0 && out->n == before)
+		fprintf(stderr, "Warning: %s defines no service\n", path);
 	return rc;
 }
 
