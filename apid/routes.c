@@ -423,6 +423,16 @@ refuse_on_sidecar_port(struct request *r)
 	return true;
 }
 
+/* Returns true after it has replied to a watch that does more than read. */
+static bool
+refuse_write_of_watch(struct request *r)
+{
+	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET)
+		return false;
+	reply_text(r, 403, "The connection of a watch serves only GET requests");
+	return true;
+}
+
 static void
 run_handler(struct request *r, const struct acl_authorized *a, void *arg)
 {
@@ -449,8 +459,8 @@ dispatch(struct request *r)
 	const struct route	*t;
 	bool			 checked;
 
-	if (refuse_on_sidecar_port(r) || refuse_foreign_page(r) ||
-	    reply_early(r) || page_reply(r))
+	if (refuse_on_sidecar_port(r) || refuse_write_of_watch(r) ||
+	    refuse_foreign_page(r) || reply_early(r) || page_reply(r))
 		return;
 	if ((t = route_find(r->apid, r->path)) == NULL) {
 		if (!tenancy_reply_no_route(r))

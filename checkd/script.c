@@ -136,7 +136,8 @@ script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	struct script_probe	*p = script_new(pr->scripts, c, fn, arg);
 	const struct msg_run	 run = {
 		.args = c->args, .timeout = c->timeout,
-		.output_max = output_max, .owner = c->owner
+		.output_max = output_max, .owner = c->owner,
+		.from_file = c->from_file
 	};
 
 	if (p == NULL)

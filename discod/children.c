@@ -149,7 +149,10 @@ exec_kid(struct kid *k, const char *path, int link)
 		    NULL };
 	sigset_t none;
 	int	 null, err = sink_stderr(k->sink), sig;
+	char	 unconfined[] = PROC_UNCONFINED_ARG;
 
+	if (k->proc == PROC_EXECD && !k->parent->cfg.confine_scripts)
+		argv[1] = unconfined;
 	/* dup2() onto itself would leave close-on-exec set: not for 3, which
 	 * the pid file or a pipe has long taken. */
 	if ((null = open("/dev/null", O_RDWR)) == -1 ||

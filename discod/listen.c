@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "discod/listen.h"
@@ -351,6 +352,10 @@ listen_all(struct parent *p)
 	    sizeof(*p->bound));
 	listen_each(p, listen_one);
 	listen_each(p, listen_other_family);
+	if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0,
+	    p->watch_pair) == -1 || fd_nonblock(p->watch_pair[0]) == -1)
+		start_fail(p, "cannot create the socket pair for watches: %s",
+		    strerror(errno));
 }
 
 char *
@@ -492,8 +497,13 @@ send_one(struct kid *k, const struct bound *b)
 void
 listen_send(struct parent *p, struct kid *k)
 {
-	size_t	i;
+	struct bound	watches = { .kind = SOCK_WATCHES,
+			    .text = (char[]){ "watches" },
+			    .fd = p->watch_pair[k->proc == PROC_EXECD] };
+	size_t		i;
 
+	if (k->proc == PROC_APID || k->proc == PROC_EXECD)
+		send_one(k, &watches);
 	for (i = 0; i < p->nbound; i++)
 		if (kinds[p->bound[i].kind].proc == k->proc &&
 		    !p->bound[i].waiting &&

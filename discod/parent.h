@@ -119,6 +119,7 @@ struct parent {
 	/* listen.c */
 	struct bound		*bound;
 	size_t			 nbound;
+	int			 watch_pair[2];	/* apid's end, execd's end */
 
 	/* logfile.c */
 	struct logs		*logs;

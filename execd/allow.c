@@ -5,17 +5,26 @@
 
 #include "execd/allow.h"
 
-bool
-exec_allowed(const struct conf_exec *conf, const struct strs *args)
+static bool
+is_listed(const struct conf_exec *conf, const struct strs *args)
 {
 	size_t	 i;
 
-	if (args->n == 0 || *args->item[0] == '\0')
-		return false;
-	if (conf->any)
-		return true;
 	for (i = 0; i < conf->commands.n; i++)
 		if (strs_equal(&conf->commands.item[i].args, args))
 			return true;
 	return false;
+}
+
+bool
+exec_allowed(const struct conf_exec *conf, const struct strs *args)
+{
+	return args->n > 0 && *args->item[0] != '\0' &&
+	    (conf->any || is_listed(conf, args));
+}
+
+bool
+exec_configured(const struct conf_exec *conf, const struct msg_run *run)
+{
+	return run->from_file && is_listed(conf, &run->args);
 }

@@ -4,6 +4,9 @@
  * of its own, with limits on its commands, and reads nothing from a network.
  * The daemon that sent the order decides when a command runs and what its exit
  * status means.
+ *
+ * A process cannot leave a sandbox.  So if confine_scripts is false, execd keeps
+ * the agent's privileges, and confines each other command after its fork.
  */
 #include <string.h>
 
@@ -20,6 +23,17 @@ on_prepare(struct child *c, void *arg)
 	(void)c;
 	(void)arg;
 	spawn_prepare();
+}
+
+static void
+on_socket(struct child *c, const struct msg_socket *s, int fd, void *arg)
+{
+	struct execd	*x = arg;
+
+	(void)c;
+	if (s->kind != SOCK_WATCHES)
+		fatalx("socket %s is not for execd", s->text);
+	x->agent_fd = fd;
 }
 
 static void
@@ -55,10 +69,9 @@ on_start(struct child *c, void *arg)
 	struct execd	*x = arg;
 
 	x->child = c;
-	x->runs = runs_new(child_ev(c), !str_empty(child_setup(c)->user));
+	x->runs = runs_new(child_ev(c), c);
 	runs_set_max(x->runs, (size_t)x->conf.max_runs);
-	x->watches = watches_new(child_ev(c), x->runs,
-	    !str_empty(child_setup(c)->user));
+	x->watches = watches_new(c, x->runs, x->agent_fd, x->unconfined);
 	watches_set(x->watches, &x->conf);
 }
 
@@ -93,6 +106,7 @@ on_stop(struct child *c, void *arg)
 static const struct child_ops execd_ops = {
 	.self = PROC_EXECD,
 	.prepare = on_prepare,
+	.socket = on_socket,
 	.link = execd_link,
 	.conf_item = on_conf_item,
 	.conf_done = on_conf_done,
@@ -107,9 +121,11 @@ static const struct child_ops execd_ops = {
 int
 main(int argc, char **argv)
 {
-	struct execd	 x;
+	struct child_ops	ops = execd_ops;
+	struct execd		x = { .agent_fd = -1 };
 
-	memset(&x, 0, sizeof(x));
+	ops.unconfined = x.unconfined = argc > 1 &&
+	    strcmp(argv[1], PROC_UNCONFINED_ARG) == 0;
 	TAILQ_INIT(&x.orders);
-	return child_main(argc, argv, &execd_ops, &x);
+	return child_main(argc, argv, &ops, &x);
 }

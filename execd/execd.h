@@ -16,6 +16,8 @@ TAILQ_HEAD(orders, order);
 struct execd {
 	struct child		*child;
 	struct conf_exec	 conf;
+	bool			 unconfined;	/* confine_scripts is false. */
+	int			 agent_fd;	/* SOCK_WATCHES */
 	struct runs		*runs;
 	struct watches		*watches;
 	struct orders		 orders;	/* commands of other daemons */

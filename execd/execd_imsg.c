@@ -117,7 +117,10 @@ on_run(struct execd *x, enum proc peer, struct ipc *ipc, const struct imsg *m)
 		order_free(o);
 		send_failure(ipc, m->id, RUN_FAILED,
 		    "too many commands are waiting");
-	} else if (peer != PROC_GOSSIPD)
+	} else if (x->unconfined && query == NULL &&
+	    exec_configured(&x->conf, &run))
+		run_set_unconfined(o->run, &x->conf.environment);
+	else if (peer != PROC_GOSSIPD)
 		run_set_variables(o->run, &x->conf.variables);
 	schema_clear(&msg_run_schema, &run);
 }

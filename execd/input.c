@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/fd_pass.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "execd/input.h"
@@ -15,7 +16,7 @@ struct input {
 	struct ev_io	*io;		/* NULL once the socket is closed */
 	char		*data;
 	size_t		 len, sent;
-	int		 fd;
+	int		 fd, passed;
 	bool		 requested;
 };
 
@@ -43,8 +44,8 @@ on_ready(struct ev_io *io, int fd, int events, void *arg)
 		in->requested = n == 1;
 		if (in->requested)
 			ev_io_set(io, EV_WRITE);
-	} else if ((n = send(fd, in->data + in->sent, in->len - in->sent,
-	    MSG_NOSIGNAL)) > 0)
+	} else if ((n = fd_send(fd, in->data + in->sent, in->len - in->sent,
+	    in->sent == 0 ? in->passed : -1)) > 0)
 		in->sent += (size_t)n;
 	if (n == 0 || in->sent == in->len ||
 	    (n == -1 && errno != EAGAIN && errno != EINTR))
@@ -52,7 +53,7 @@ on_ready(struct ev_io *io, int fd, int events, void *arg)
 }
 
 struct input *
-input_new(struct ev *ev, const void *data, size_t len, int *fd)
+input_new(struct ev *ev, const void *data, size_t len, int passed, int *fd)
 {
 	struct input	*in;
 	int		 fds[2];
@@ -63,6 +64,7 @@ input_new(struct ev *ev, const void *data, size_t len, int *fd)
 	in->data = xmemdup_str(data, len);
 	in->len = len;
 	in->fd = fds[0];
+	in->passed = passed;
 	(void)fd_nonblock(in->fd);
 	in->io = ev_io_new(ev, in->fd, on_ready, in);
 	ev_io_set(in->io, EV_READ);

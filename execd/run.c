@@ -58,7 +58,7 @@ struct run {
 	struct strs		 args;
 	const struct strs	*variables;	/* borrowed; may be NULL */
 	uint64_t		 timeout_ms;
-	bool			 timed_out, crowded;
+	bool			 unconfined, timed_out, crowded;
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
@@ -80,7 +80,7 @@ struct runs {
 	struct run_list	 running;
 	struct limit	*slots;		/* counts those that run */
 	struct limit	*queued;	/* counts those that wait */
-	bool		 own_user;
+	struct child	*daemon;
 	reaped_fn	*reaped;	/* others' processes; or NULL */
 	void		*reaped_arg;
 };
@@ -280,7 +280,7 @@ kill_crowded(struct runs *rs, const size_t *count)
 	struct run	*r;
 
 	TAILQ_FOREACH(r, &rs->running, entry) {
-		if (*count++ <= CROWD_MAX)
+		if (*count++ <= CROWD_MAX || r->unconfined)
 			continue;
 		if (!r->crowded)
 			log_warnx("command %s: killed: it had more than "
@@ -345,11 +345,12 @@ run_begin(struct run *r)
 	s.args = &r->args;
 	s.variables = r->variables;
 	s.cpu_s = (unsigned)(r->timeout_ms / 1000) + 5;
-	s.own_user = rs->own_user;
+	s.daemon = rs->daemon;
+	s.unconfined = r->unconfined;
 	s.saved_group = r->data.n > 0;
 	s.in = -1;
 	if (r->data.n > 0 && (r->input = input_new(rs->ev, r->data.p, r->data.n,
-	    &s.in)) == NULL)
+	    -1, &s.in)) == NULL)
 		(void)snprintf(err, sizeof(err), "socketpair: %s",
 		    strerror(errno));
 	else
@@ -422,6 +423,13 @@ run_set_variables(struct run *r, const struct strs *variables)
 }
 
 void
+run_set_unconfined(struct run *r, const struct strs *variables)
+{
+	r->variables = variables;
+	r->unconfined = true;
+}
+
+void
 run_cancel(struct run *r)
 {
 	r->fn = NULL;
@@ -440,12 +448,12 @@ run_cancel(struct run *r)
 }
 
 struct runs *
-runs_new(struct ev *ev, bool own_user)
+runs_new(struct ev *ev, struct child *daemon)
 {
 	struct runs	*rs = xcalloc(1, sizeof(*rs));
 
 	rs->ev = ev;
-	rs->own_user = own_user;
+	rs->daemon = daemon;
 	rs->slots = limit_new(LIMIT_scripts, RUNS_MAX);
 	rs->queued = limit_new(LIMIT_waiting_scripts, RUNS_WAITING);
 	TAILQ_INIT(&rs->running);

@@ -19,14 +19,15 @@ struct loop_report;
 #define RUNS_MAX	64	/* at once, until runs_set_max() */
 #define RUNS_WAITING	4096	/* then run_start() refuses the largest owner */
 
+struct child;
 struct runs;
 struct run;
 
 /* Called once, after run_start() has returned, and not after run_cancel(). */
 typedef void run_fn(const struct msg_exited *, void *arg);
 
-/* own_user: we run as a user of our own, whose processes can be counted. */
-struct runs *runs_new(struct ev *, bool own_user);
+/* The daemon is as in struct spawn. */
+struct runs *runs_new(struct ev *, struct child *daemon);
 void runs_free(struct runs *);		/* kills what runs */
 /*
  * Sets how many commands run at once; 0 is RUNS_MAX.  Further ones wait.  All
@@ -43,6 +44,8 @@ struct run *run_start(struct runs *, const struct msg_run *, run_fn *,
 void run_set_query(struct run *, const void *, size_t);
 /* Adds NAME=VALUE strings to its environment.  The list must outlive the run. */
 void run_set_variables(struct run *, const struct strs *);
+/* The same, and lets it run without the sandbox and the resource limits. */
+void run_set_unconfined(struct run *, const struct strs *);
 /* Called for reaped processes that are not commands. */
 typedef void reaped_fn(pid_t, int status, void *arg);
 void runs_on_reaped(struct runs *, reaped_fn *, void *arg);

@@ -1,6 +1,7 @@
 /*
- * fork and exec.  The new process gets /dev/null, a pipe, a short environment,
- * default signals, a session of its own and limits; nothing else of ours.
+ * fork and exec.  The new process gets /dev/null, a pipe, the given environment,
+ * default signals and a session of its own.  Unless it is unconfined, it also
+ * gets execd's sandbox and resource limits.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -20,6 +21,7 @@
 #include "common/base/file.h"
 #include "common/base/program.h"
 #include "common/base/util.h"
+#include "common/privsep/child.h"
 #include "execd/spawn.h"
 
 #define PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -141,7 +143,9 @@ set_limits(const struct spawn *s)
 		return -1;
 	/* This limit counts all processes of the user, so set it only if the
 	 * user is execd's own. */
-	return s->own_user ? limit(RLIMIT_NPROC, PROCESSES_MAX) : 0;
+	if (s->daemon == NULL || str_empty(child_setup(s->daemon)->user))
+		return 0;
+	return limit(RLIMIT_NPROC, PROCESSES_MAX);
 }
 
 /* Without this, the exec drops the saved group ID; see discod/pod_group.h. */
@@ -153,6 +157,17 @@ take_saved_group(void)
 	if (getresgid(&real, &effective, &saved) == -1)
 		return -1;
 	return setresgid(saved, saved, saved);
+}
+
+static int
+confine(const struct spawn *s)
+{
+	if (s->daemon != NULL)
+		child_confine(s->daemon);
+	if ((s->saved_group && take_saved_group() == -1) ||
+	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 || chdir("/") == -1)
+		return -1;
+	return set_limits(s);
 }
 
 static int
@@ -219,12 +234,10 @@ run_child(const struct spawn *s, const char *path, char **argv, char **env,
 {
 	int	 error;
 
-	/* A change of the group would clear the parent-death signal. */
-	if ((!s->saved_group || take_saved_group() == 0) &&
-	    setsid() != -1 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-	    set_descriptors(s->in, out) == 0 && set_signals() == 0 &&
-	    chdir("/") == 0 && set_limits(s) == 0)
+	/* A change of the user or group would clear the parent-death signal. */
+	if (setsid() != -1 && set_descriptors(s->in, out) == 0 &&
+	    set_signals() == 0 && (s->unconfined || confine(s) == 0) &&
+	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0)
 		(void)execve(path, argv, env);
 	error = errno;
 	(void)!write(report, &error, sizeof(error));
@@ -255,7 +268,8 @@ fork_exec(const struct spawn *s, const char *path, int out[2],
 	argv = xcalloc(s->args->n + 1, sizeof(*argv));
 	for (i = 0; i < s->args->n; i++)
 		argv[i] = s->args->item[i];
-	set_oom_score("1000");
+	if (!s->unconfined)
+		set_oom_score("1000");
 	if ((pid = fork()) == 0)
 		run_child(s, path, argv, env, out[1], report[1]);
 	*error = pid == -1 ? errno : 0;

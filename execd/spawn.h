@@ -10,12 +10,15 @@
 
 #include "common/schema/schema.h"
 
+struct child;
+
 struct spawn {
+	struct child		*daemon;	/* execd; NULL in unit tests */
 	const struct strs	*args;
 	const struct strs	*variables;	/* more NAME=VALUE, or NULL */
 	unsigned		 cpu_s;		/* limit of CPU time; 0: none */
 	int			 in;		/* standard input; -1: nothing */
-	bool			 own_user;	/* limit processes, too */
+	bool			 unconfined;	/* It gets all that we have. */
 	bool			 saved_group;	/* It gets our saved group ID. */
 };
 

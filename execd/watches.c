@@ -8,8 +8,8 @@
  *	   +-> gone
  *
  * The process is `discoctl watch -plan=-`.  There may be a token in the watch,
- * so the process gets it on its standard input (input.h).  What it and its
- * handlers print goes to our log.
+ * so the process gets it on its standard input (input.h), together with the
+ * socket that leads to apid.  What it and its handlers print goes to our log.
  */
 #include <bsd/sys/queue.h>
 #include <errno.h>
@@ -45,8 +45,9 @@ struct watch_run {
 	TAILQ_ENTRY(watch_run)	 entry;
 	struct watches		*all;
 	enum watch_state	 state;
-	char			*plan, *api, *title;
+	char			*plan, *title;
 	bool			 wanted;
+	bool			 hinted;	/* at confine_scripts */
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
@@ -64,7 +65,10 @@ struct watches {
 	struct watch_runs	 list;
 	char		*program;
 	struct rng	 rng;
-	bool		 own_user;
+	struct child	*daemon;
+	int		 agent_fd;
+	struct strs	 environment;	/* empty if they are confined */
+	bool		 unconfined;
 };
 
 static void	start(struct watch_run *);
@@ -80,6 +84,13 @@ flush_line(struct watch_run *w)
 		    w->line);
 	else if (w->len > 0)
 		log_debug("watch %s" LOG_OUTPUT "%s", w->title, w->line);
+	if (!w->all->unconfined && !w->hinted &&
+	    err_is_handler_failure(w->line)) {
+		log_warnx("watch %s: the handler is confined; if it needs sudo "
+		    "or the permissions and environment of the agent's user, "
+		    "set confine_scripts to false", w->title);
+		w->hinted = true;
+	}
 	w->len = 0;
 }
 
@@ -141,9 +152,18 @@ watch_run_free(struct watch_run *w)
 	ev_timer_free(w->timer);
 	explicit_bzero(w->plan, strlen(w->plan));
 	free(w->plan);
-	free(w->api);
 	free(w->title);
 	free(w);
+}
+
+/*
+ * An unconfined handler may have started a service in the watch's process group.
+ * So only the watch gets the signal, and it ends a handler that still runs.
+ */
+static void
+signal_watch(const struct watch_run *w, int sig)
+{
+	(void)kill(w->all->unconfined ? w->pid : -w->pid, sig);
 }
 
 /* Schedules the next start, and returns its delay in milliseconds. */
@@ -168,7 +188,7 @@ on_timer(void *arg)
 		start(w);
 		break;
 	case WS_ENDING:
-		(void)kill(-w->pid, SIGKILL);
+		signal_watch(w, SIGKILL);
 		break;
 	case WS_RUNNING:
 		break;
@@ -179,25 +199,26 @@ static void
 start(struct watch_run *w)
 {
 	struct strs	 args = { 0 };
-	struct spawn	 s = { .args = &args, .own_user = w->all->own_user };
-	char		*addr, err[512] = "";
+	struct spawn	 s = { .daemon = w->all->daemon, .args = &args,
+			    .variables = &w->all->environment,
+			    .unconfined = w->all->unconfined };
+	char		 err[512] = "";
 
 	input_free(w->input);
-	w->input = input_new(w->all->ev, w->plan, strlen(w->plan), &s.in);
+	w->input = input_new(w->all->ev, w->plan, strlen(w->plan),
+	    w->all->agent_fd, &s.in);
 	if (w->input == NULL) {
 		log_warn("watch %s", w->title);
 		later(w);
 		return;
 	}
-	xasprintf(&addr, "-http-addr=%s", w->api);
 	strs_add(&args, w->all->program);
 	strs_add(&args, "watch");
-	strs_add(&args, addr);
+	strs_add(&args, "-http-addr=" WATCH_AGENT_ADDRESS);
 	strs_add(&args, "-plan=-");
 	w->pid = spawn(&s, &w->fd, err, sizeof(err));
 	close(s.in);
 	strs_clear(&args);
-	free(addr);
 	if (w->pid == -1) {
 		log_warnx("watch %s: %s", w->title, err);
 		later(w);
@@ -222,7 +243,8 @@ on_reaped(pid_t pid, int status, void *arg)
 			break;
 	if (w == NULL)
 		return;
-	(void)kill(-pid, SIGKILL);	/* its handler may still run */
+	if (!ws->unconfined)
+		signal_watch(w, SIGKILL);	/* Its handler may still run. */
 	output_read(w);
 	output_close(w);
 	if (w->state == WS_ENDING) {
@@ -245,7 +267,7 @@ end(struct watch_run *w)
 		return;
 	}
 	w->state = WS_ENDING;
-	(void)kill(-w->pid, SIGTERM);
+	signal_watch(w, SIGTERM);
 	ev_timer_set(w->timer, KILL_MS);
 }
 
@@ -268,13 +290,12 @@ title_of(const char *plan)
 }
 
 static void
-add(struct watches *ws, const char *plan, const char *api)
+add(struct watches *ws, const char *plan)
 {
 	struct watch_run	*w = xcalloc(1, sizeof(*w));
 
 	w->all = ws;
 	w->plan = xstrdup(plan);
-	w->api = xstrdup(api);
 	w->title = title_of(plan);
 	w->fd = -1;
 	w->wanted = true;
@@ -290,22 +311,24 @@ void
 watches_set(struct watches *ws, const struct conf_exec *conf)
 {
 	struct watch_run	*w, *next;
-	const char	*plan, *api = str_or(conf->watch_api, "");
+	const char	*plan;
 	size_t		 i;
+	bool		 same = strs_equal(&ws->environment, &conf->environment);
 
+	strs_clear(&ws->environment);
+	strs_copy(&ws->environment, &conf->environment);
 	TAILQ_FOREACH(w, &ws->list, entry)
 		w->wanted = false;
 	for (i = 0; i < conf->watches.n; i++) {
 		plan = conf->watches.item[i];
 		TAILQ_FOREACH(w, &ws->list, entry)
-			if (!w->wanted && w->state != WS_ENDING &&
-			    strcmp(w->plan, plan) == 0 &&
-			    strcmp(w->api, api) == 0)
+			if (same && !w->wanted && w->state != WS_ENDING &&
+			    strcmp(w->plan, plan) == 0)
 				break;
 		if (w != NULL)
 			w->wanted = true;
 		else
-			add(ws, plan, api);
+			add(ws, plan);
 	}
 	TAILQ_FOREACH_SAFE(w, &ws->list, entry, next)
 		if (!w->wanted && w->state != WS_ENDING)
@@ -313,12 +336,15 @@ watches_set(struct watches *ws, const struct conf_exec *conf)
 }
 
 struct watches *
-watches_new(struct ev *ev, struct runs *runs, bool own_user)
+watches_new(struct child *daemon, struct runs *runs, int agent_fd,
+    bool unconfined)
 {
 	struct watches	*ws = xcalloc(1, sizeof(*ws));
 
-	ws->ev = ev;
-	ws->own_user = own_user;
+	ws->ev = child_ev(daemon);
+	ws->daemon = daemon;
+	ws->agent_fd = agent_fd;
+	ws->unconfined = unconfined;
 	rng_seed_os(&ws->rng);
 	ws->program = spawn_find_ours("discoctl");
 	TAILQ_INIT(&ws->list);
@@ -335,9 +361,10 @@ watches_free(struct watches *ws)
 		return;
 	while ((w = TAILQ_FIRST(&ws->list)) != NULL) {
 		if (w->state != WS_WAITING)
-			(void)kill(-w->pid, SIGKILL);
+			signal_watch(w, SIGKILL);
 		watch_run_free(w);
 	}
+	strs_clear(&ws->environment);
 	free(ws->program);
 	free(ws);
 }

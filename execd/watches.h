@@ -5,19 +5,23 @@
 #ifndef EXECD_WATCHES_H
 #define EXECD_WATCHES_H
 
-#include "common/net/ev.h"
+#include "common/privsep/child.h"
 #include "common/types/conf.h"
 #include "execd/run.h"
 
 struct watches;
 
-/* runs reaps all processes of execd, and tells of those of watches. */
-struct watches *watches_new(struct ev *, struct runs *, bool own_user);
+/*
+ * runs reaps all processes of execd, and tells of those of watches.  agent_fd is
+ * the socket SOCK_WATCHES, which stays the caller's.
+ */
+struct watches *watches_new(struct child *, struct runs *, int agent_fd,
+    bool unconfined);
 /* Kills what runs. */
 void watches_free(struct watches *);
 /*
  * Starts the watches that are new in the configuration, and ends those that are
- * gone from it; the others run on.
+ * gone from it.  The others run on, unless their environment has changed.
  */
 void watches_set(struct watches *, const struct conf_exec *);
 

@@ -417,7 +417,7 @@ run_start(struct join *j, const char *text)
 {
 	struct gossipd	*g = j->p->g;
 	struct msg_run	 m = { .timeout = RUN_MS * (int64_t)NS_PER_MS,
-			     .output_max = RUN_OUTPUT_MAX };
+			     .output_max = RUN_OUTPUT_MAX, .from_file = true };
 	struct lookup	*l;
 
 	if (cloud_is_query(text))

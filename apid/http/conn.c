@@ -401,6 +401,10 @@ count(struct conn *c, const struct sockaddr *sa)
 	struct sockaddr_storage	 ss;
 	size_t			 n, max = a->http.max_conns_per_client;
 
+	if (c->listener->kind == SOCK_WATCHES) {
+		set_origin(c, "the agent's watches");
+		return;
+	}
 	if (!copy_address(sa, &ss)) {
 		count_user(c);
 		return;

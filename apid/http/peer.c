@@ -32,7 +32,8 @@ client_addr(const struct request *r, struct sockaddr_storage *ss)
 {
 	const union MHD_ConnectionInfo	*info;
 
-	if (r->listener->kind == SOCK_HTTP_UNIX)
+	if (r->listener->kind == SOCK_HTTP_UNIX ||
+	    r->listener->kind == SOCK_WATCHES)
 		return false;
 	info = MHD_get_connection_info(r->conn,
 	    MHD_CONNECTION_INFO_CLIENT_ADDRESS);

@@ -32,6 +32,7 @@
 #include "apid/http/server.h"
 #include "apid/http/tls.h"
 #include "common/base/addr.h"
+#include "common/base/fd_pass.h"
 #include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
@@ -50,6 +51,7 @@ static void
 listener_free(struct listener *l)
 {
 	ev_io_free(l->io);
+	ev_io_free(l->arrivals);
 	ev_timer_free(l->timer);
 	free(l);
 }
@@ -585,8 +587,8 @@ http_server_report(const struct http_server *s, struct loop_report *report)
 }
 
 /*
- * The listeners share one limit.  The Unix socket is held only to its own
- * count, so that connections from the network cannot lock out discoctl.
+ * The listeners share one limit.  The Unix sockets are held only to their own
+ * counts, so that the network cannot lock out discoctl or the watches.
  */
 static enum MHD_Result
 on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
@@ -597,8 +599,27 @@ on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
 	if (l->kind == SOCK_HTTPS_TCP &&
 	    !handshakes_admit(l->apid->server->handshakes))
 		return MHD_NO;
-	return l->kind == SOCK_HTTP_UNIX || conn_has_room(l->apid, addr) ?
-	    MHD_YES : MHD_NO;
+	return l->kind == SOCK_HTTP_UNIX || l->kind == SOCK_WATCHES ||
+	    conn_has_room(l->apid, addr) ? MHD_YES : MHD_NO;
+}
+
+/* Takes the connection that a watch has sent. */
+static void
+on_arrival(struct ev_io *io, int fd, int events, void *arg)
+{
+	struct listener		*l = arg;
+	struct sockaddr_un	 sun = { .sun_family = AF_UNIX };
+	char			 byte;
+	int			 conn = -1;
+
+	(void)io;
+	(void)events;
+	(void)fd_receive(fd, &byte, 1, &conn);
+	/* The library closes a connection that it cannot take. */
+	if (conn != -1)
+		(void)MHD_add_connection(l->mhd, conn, (struct sockaddr *)&sun,
+		    sizeof(sun));
+	l->kick = true;
 }
 
 static int
@@ -606,6 +627,10 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 {
 	const union MHD_DaemonInfo	*info;
 	struct MHD_OptionItem		 tls[HTTPS_OPTIONS_MAX] = {
+		{ .option = MHD_OPTION_END }
+	};
+	struct MHD_OptionItem		 source[] = {
+		{ .option = MHD_OPTION_LISTEN_SOCKET, .value = fd },
 		{ .option = MHD_OPTION_END }
 	};
 	struct listener			*l = xcalloc(1, sizeof(*l));
@@ -625,10 +650,13 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 		flags |= MHD_USE_TLS;
 		priorities = https_priorities(&a->http.tls);
 		https_options(&a->http.tls, priorities, tls);
+	} else if (kind == SOCK_WATCHES) {
+		flags |= MHD_USE_NO_LISTEN_SOCKET;
+		source[0].option = MHD_OPTION_END;
 	}
 	l->mhd = MHD_start_daemon(flags, 0, on_accept, l, on_access, l,
 	    MHD_OPTION_EXTERNAL_LOGGER, on_library_log, NULL,
-	    MHD_OPTION_LISTEN_SOCKET, fd,
+	    MHD_OPTION_ARRAY, source,
 	    MHD_OPTION_URI_LOG_CALLBACK, on_uri, NULL,
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
 	    MHD_OPTION_NOTIFY_CONNECTION, conn_notify, l,
@@ -650,6 +678,10 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 	l->timer = ev_timer_new(a->ev, on_timer, l);
 	l->io = ev_io_new(a->ev, info->epoll_fd, on_epoll, l);
 	ev_io_set(l->io, EV_READ);
+	if (kind == SOCK_WATCHES) {
+		l->arrivals = ev_io_new(a->ev, fd, on_arrival, l);
+		ev_io_set(l->arrivals, EV_READ);
+	}
 	if (SLIST_EMPTY(&a->server->listeners))
 		ev_after(a->ev, run_kicked, a);
 	SLIST_INSERT_HEAD(&a->server->listeners, l, entry);

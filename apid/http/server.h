@@ -15,7 +15,7 @@
 #include "apid/http/context.h"
 #include "common/types/msg.h"
 
-#define LISTENERS_MAX 16	/* sockets that the server can be given */
+#define LISTENERS_MAX 17	/* sockets, including that of the watches */
 
 struct loop_report;
 
@@ -25,6 +25,7 @@ struct listener {
 	struct apid		*apid;
 	struct MHD_Daemon	*mhd;
 	struct ev_io		*io;		/* on its epoll descriptor */
+	struct ev_io		*arrivals;	/* on SOCK_WATCHES, or NULL */
 	struct ev_timer		*timer;
 	enum socket_kind	 kind;
 	bool			 closing;	/* replaced; has clients left */

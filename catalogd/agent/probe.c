@@ -30,7 +30,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 	str_set(&m->owner, c->owner);
 	str_set(&m->service_id, c->chk.service_id);
 	/* The labels of an image can aim a container's check anywhere. */
-	m->trusted = c->source == AGENT_FILE;
+	m->trusted = m->from_file = c->source == AGENT_FILE;
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
 	    HEALTH_PASSING) != 0;
 }

@@ -12,6 +12,12 @@
 #include "common/codec/json.h"
 #include "common/schema/schema.h"
 
+/*
+ * execd starts a watch with this as -http-addr, and sends it the socket that
+ * leads to the agent (SOCK_WATCHES).  Without that, the address reaches nothing.
+ */
+#define WATCH_AGENT_ADDRESS	"unix:///dev/null/agent"
+
 enum watch_type {
 	WATCH_KEY, WATCH_KEYPREFIX, WATCH_SERVICES, WATCH_NODES,
 	WATCH_SERVICE, WATCH_CHECKS, WATCH_EVENT, WATCH_CONNECT_ROOTS,

@@ -68,6 +68,7 @@ struct child {
 	enum phase		 phase;
 	bool			 refused;	/* said so: never READY */
 	bool			 landlock;	/* Landlock confines it. */
+	bool			 forked;	/* See child_confine(). */
 	enum log_level		 level;		/* as configured */
 	uint8_t			 monitored;	/* as somebody wants to see */
 	struct writer		*writer;	/* NULL: the role has no files */
@@ -156,6 +157,10 @@ child_refuse(struct child *c, const char *fmt, ...)
 static void __attribute__((noreturn))
 refuse_now(struct child *c, const char *text)
 {
+	if (c->forked) {
+		dprintf(STDERR_FILENO, "%s\n", text);
+		_exit(127);
+	}
 	child_refuse(c, "%s", text);
 	ipc_flush(c->parent, LAST_WORDS_MS);
 	exit(1);
@@ -353,8 +358,6 @@ drop_privileges(struct child *c)
 	if (!str_empty(c->setup.chroot))
 		p.chroot_dir = c->setup.chroot;
 	p.optional = !c->setup.sandbox;
-	if (role->exec && p.user != NULL && program_share() == -1)
-		log_warn("cannot copy the program file for the user %s", p.user);
 	if (sandbox_privs(&p, err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	/* Its directory was named as it would be inside. */
@@ -365,6 +368,27 @@ drop_privileges(struct child *c)
 		sandbox_failed(c, err);
 	else
 		c->landlock = sandbox_confines(role);
+}
+
+static void
+filter_syscalls(struct child *c)
+{
+	char	err[256];
+
+	if (sandbox_syscalls(role_of(c), err, sizeof(err)) == -1)
+		sandbox_failed(c, err);
+}
+
+void
+child_confine(struct child *c)
+{
+	if (!c->ops->unconfined)
+		return;
+	c->forked = true;
+	/* The other daemons have already warned about what the host lacks. */
+	log_set_level(LOG_L_ERR);
+	drop_privileges(c);
+	filter_syscalls(c);
 }
 
 static void
@@ -387,7 +411,14 @@ on_setup(struct child *c, const struct imsg *m)
 	set_level(c, c->setup.log_level);
 	if (c->ops->prepare != NULL)
 		c->ops->prepare(c, c->arg);
-	drop_privileges(c);
+	if (role_of(c)->exec && !str_empty(c->setup.user) &&
+	    program_share() == -1)
+		log_warn("cannot copy the program file for the user %s",
+		    c->setup.user);
+	if (!c->ops->unconfined)
+		drop_privileges(c);
+	else if (sandbox_keep_memory() == -1)
+		fatal("cannot disable core dumps and ptrace");
 	if (role_of(c)->files)
 		c->writer = writer_new(c->ev, WRITER_BYTES);
 	c->phase = PH_CONF;
@@ -441,7 +472,6 @@ on_conf_item(struct child *c, const struct imsg *m)
 static void
 on_conf_done(struct child *c)
 {
-	char	err[256];
 	bool	first = c->phase == PH_CONF;
 
 	if (c->ops->conf_done != NULL)
@@ -452,8 +482,8 @@ on_conf_done(struct child *c)
 		c->ops->start(c, c->arg);
 	if (c->refused)
 		return;		/* STOP will come */
-	if (sandbox_syscalls(role_of(c), err, sizeof(err)) == -1)
-		sandbox_failed(c, err);
+	if (!c->ops->unconfined)
+		filter_syscalls(c);
 	c->phase = PH_READY;
 	/* /proc does not show Landlock, so the message's ID reports it. */
 	ipc_send(c->parent, IMSG_READY, c->landlock, NULL, 0, -1);
@@ -639,7 +669,8 @@ child_main(int argc, char **argv, const struct child_ops *ops, void *arg)
 	c = xcalloc(1, sizeof(*c));
 	c->ops = ops;
 	c->arg = arg;
-	sandbox_no_ring();
+	if (!ops->unconfined)
+		sandbox_no_ring();
 	c->ev = ev_new();
 	for (i = 0; i < PROC_MAX; i++) {
 		c->links[i].child = c;

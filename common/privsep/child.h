@@ -53,10 +53,19 @@ struct child_ops {
 	void	(*stop)(struct child *, void *arg);
 	/* System calls beyond the common list.  NULL: none. */
 	const struct sandbox_role *role;
+	/* It keeps discod's user and privileges; see child_confine(). */
+	bool	 unconfined;
 };
 
 /* The body of main().  Returns the exit status. */
 int child_main(int argc, char **argv, const struct child_ops *, void *arg);
+
+/*
+ * Applies the role's user and sandbox to a process that an unconfined daemon has
+ * forked.  On failure it prints the reason and exits.  In any other daemon it
+ * does nothing, because the process has inherited the sandbox.
+ */
+void child_confine(struct child *);
 
 struct ev *child_ev(struct child *);
 /* The link to a peer, or NULL while it is down. */

@@ -38,6 +38,9 @@ enum proc {
 /* The exit status with which catalogd requests a planned restart. */
 #define PROC_EXIT_RESTART 75
 
+/* With this argument, execd confines its commands and not itself. */
+#define PROC_UNCONFINED_ARG "-unconfined"
+
 /* The mesh.  Every child has its link to discod besides, as descriptor 3. */
 #define LINK_LIST(L)							\
 	L(GOSSIPD, RPCD)						\

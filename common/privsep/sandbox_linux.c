@@ -468,9 +468,9 @@ static const char *const denied_exec[] = {
 	"io_uring_register", "io_uring_setup", "ioperm", "iopl",
 	"kexec_file_load", "kexec_load", "keyctl", "lookup_dcookie", "mount",
 	"mount_setattr", "move_mount", "name_to_handle_at", "nfsservctl",
-	"open_by_handle_at", "open_tree", "perf_event_open", "pivot_root",
-	"process_vm_readv", "process_vm_writev", "ptrace", "quotactl",
-	"quotactl_fd", "reboot", "request_key", "setdomainname",
+	"open_by_handle_at", "open_tree", "perf_event_open", "pidfd_getfd",
+	"pivot_root", "process_vm_readv", "process_vm_writev", "ptrace",
+	"quotactl", "quotactl_fd", "reboot", "request_key", "setdomainname",
 	"sethostname", "setns", "settimeofday", "swapoff", "swapon", "syslog",
 	"umount2", "unshare", "userfaultfd", "vhangup",
 	NULL

@@ -362,8 +362,9 @@ SCHEMA_DECLARE(exec_command, EXEC_COMMAND)
 	F(T, UINT, , max_runs, "max_runs", 0, NULL)			\
 	F(T, BOOL, , any, "any", 0, NULL)	/* enable_script_checks */ \
 	F(T, STRS, , variables, "variables", 0, NULL) /* NAME=VALUE */	\
-	F(T, STRS, , watches, "watches", 0, NULL) /* JSON of each */	\
-	F(T, STR, , watch_api, "watch_api", 0, NULL) /* address to ask */
+	/* Unconfined commands get these variables instead. */		\
+	F(T, STRS, , environment, "environment", S_SECRET, NULL)	\
+	F(T, STRS, , watches, "watches", 0, NULL) /* JSON of each */
 SCHEMA_DECLARE(conf_exec, CONF_EXEC_)
 
 /* The command of a Docker check, and the ID or name of its container. */

@@ -355,3 +355,9 @@ err_is_watch_failure(const char *line)
 {
 	return begins(line, "Error ");
 }
+
+bool
+err_is_handler_failure(const char *line)
+{
+	return begins(line, "Error executing handler");
+}

@@ -158,5 +158,7 @@ const char *err_registration_reason(const char *, size_t *len);
 bool err_is_unknown_field(const char *, const char *key);
 /* This line of "discoctl watch" reports a failure. */
 bool err_is_watch_failure(const char *line);
+/* Returns true if such a line reports the failure of a handler's command. */
+bool err_is_handler_failure(const char *line);
 
 #endif

@@ -35,7 +35,12 @@ enum socket_kind {
 	SOCK_RPC_TCP,						/* rpcd */
 	SOCK_DNS_UDP, SOCK_DNS_TCP,				/* dnsd */
 	SOCK_HTTP_TCP, SOCK_HTTPS_TCP, SOCK_HTTP_UNIX,		/* apid */
-	SOCK_SIDECAR_TCP		/* apid: only the routes for sidecars */
+	SOCK_SIDECAR_TCP,		/* apid: only the routes for sidecars */
+	/*
+	 * apid and execd each get one end of a datagram socket pair.  A watch
+	 * connects to the HTTP API by sending a descriptor through it.
+	 */
+	SOCK_WATCHES
 };
 /* SOCKET: one bound (TCP, Unix: listening) socket. */
 #define MSG_SOCKET(F, T)						\
@@ -297,6 +302,7 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, BOOL, , tls_skip_verify, "tls_skip_verify", S_OPT, NULL)	\
 	F(T, STR, , tls_server_name, "tls_server_name", S_OPT, NULL)	\
 	F(T, STRS, , args, "args", S_OPT, NULL)				\
+	F(T, BOOL, , from_file, "from_file", S_OPT, NULL)		\
 	F(T, DUR, , interval, "interval", 0, NULL)			\
 	F(T, DUR, , timeout, "timeout", 0, NULL)			\
 	F(T, UINT, , output_max, "output_max", 0, NULL)			\
@@ -345,6 +351,8 @@ SCHEMA_DECLARE(msg_check_runs, MSG_CHECK_RUNS)
 	F(T, STRS, , args, "args", 0, NULL)				\
 	F(T, DUR, , timeout, "timeout", 0, NULL)			\
 	F(T, UINT, , output_max, "output_max", 0, NULL)			\
+	/* A configuration file defines the check or the join entry. */	\
+	F(T, BOOL, , from_file, "from_file", S_OPT, NULL)		\
 	F(T, STR, , owner, "owner", S_OPT, NULL) /* of the check */
 SCHEMA_DECLARE(msg_run, MSG_RUN)
 enum run_end { RUN_EXIT, RUN_SIGNAL, RUN_TIMEOUT, RUN_REFUSED, RUN_FAILED };

@@ -22,6 +22,7 @@
 #include "common/base/buf.h"
 #include "common/base/charset.h"
 #include "common/base/duration.h"
+#include "common/base/fd_pass.h"
 #include "common/base/rng.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
@@ -45,6 +46,7 @@ struct watcher {
 	struct watch		 watch;
 	char			*title;
 	bool			 plan;		/* goes on whatever happens */
+	int			 agent_fd;	/* from execd, or -1 */
 	bool			 told;		/* the handler, once */
 	struct query_loop	 loop;
 	unsigned long long	 index;		/* for the handler */
@@ -64,10 +66,20 @@ sleep_ms(unsigned ms)
 
 /* ---- handlers ---- */
 
+/* The account of a service usually has a login shell that runs nothing. */
+static const char *
+handler_shell(void)
+{
+	const char	*shell = str_or(getenv("SHELL"), "/bin/sh");
+	const char	*name = str_or(strrchr(shell, '/'), "");
+
+	return strcmp(name, "/false") == 0 || strcmp(name, "/nologin") == 0 ?
+	    "/bin/sh" : shell;
+}
+
 static char **
 handler_argv(const struct watch *w)
 {
-	const char	*shell = getenv("SHELL");
 	char		**argv;
 	size_t		 i;
 
@@ -78,7 +90,7 @@ handler_argv(const struct watch *w)
 		return argv;
 	}
 	argv = xcalloc(4, sizeof(*argv));
-	argv[0] = (char *)(uintptr_t)(str_empty(shell) ? "/bin/sh" : shell);
+	argv[0] = (char *)(uintptr_t)handler_shell();
 	argv[1] = (char *)(uintptr_t)"-c";
 	argv[2] = w->script;
 	return argv;
@@ -153,6 +165,8 @@ send_http(const struct watcher *w, const char *text)
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, drop);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
+	if (url_is_loopback(h->path))
+		curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	https_trust_system(curl);
 	if (h->skip_verify) {
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -398,13 +412,38 @@ plan_of_options(const struct ctl *c, const struct watch_opts *o)
 	return j;
 }
 
+/* Returns a new connection to the agent that has started us, or -1. */
+static int
+dial_agent(void *arg)
+{
+	const struct watcher	*w = arg;
+	int			 pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == -1)
+		return -1;
+	if (fd_send(w->agent_fd, "", 1, pair[1]) == -1) {
+		close(pair[0]);
+		pair[0] = -1;
+	}
+	close(pair[1]);
+	return pair[0];
+}
+
+static ssize_t
+read_input(char *buf, size_t len, int *agent_fd)
+{
+	ssize_t	 n = fd_receive(STDIN_FILENO, buf, len, agent_fd);
+
+	return n == -1 && errno == ENOTSOCK ? read(STDIN_FILENO, buf, len) : n;
+}
+
 /*
  * Reads standard input to its end.  execd, which gives plans with tokens to us,
  * waits for a byte that says that nobody else of our user can look into this
  * process any more.  Where standard input is no socket, nobody waits.
  */
 static char *
-read_stdin(size_t *len)
+read_stdin(size_t *len, int *agent_fd)
 {
 	struct wbuf	 b;
 	char		 buf[4096];
@@ -413,7 +452,7 @@ read_stdin(size_t *len)
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 	(void)send(STDIN_FILENO, "", 1, MSG_NOSIGNAL);
 	wb_init(&b, PLAN_MAX);
-	while ((n = read(STDIN_FILENO, buf, sizeof(buf))) > 0 ||
+	while ((n = read_input(buf, sizeof(buf), agent_fd)) > 0 ||
 	    (n == -1 && errno == EINTR))
 		if (n > 0)
 			wb_bytes(&b, buf, (size_t)n);
@@ -429,13 +468,13 @@ read_stdin(size_t *len)
 
 /* Of a file, or - for standard input. */
 static struct json *
-plan_of_file(const char *path)
+plan_of_file(const char *path, int *agent_fd)
 {
 	struct json	*j;
 	char		*text, err[256];
 	size_t		 len;
 
-	text = strcmp(path, "-") == 0 ? read_stdin(&len) :
+	text = strcmp(path, "-") == 0 ? read_stdin(&len, agent_fd) :
 	    text_read(path, PLAN_MAX, &len, NULL);
 	if (text == NULL) {
 		fprintf(stderr, "Error reading %s: %s\n", path,
@@ -497,6 +536,10 @@ run_watch(struct watcher *w)
 	const struct watch	*p = &w->watch;
 	int			 rc;
 
+	/* The agent's environment is for the handler, and gives us no token. */
+	if (w->agent_fd != -1)
+		w->c->target = (struct target){ .addr = "unix://agent",
+		    .dial = dial_agent, .arg = w };
 	if (p->token != NULL)
 		w->c->target.token = p->token;
 	if (!w->plan)
@@ -517,7 +560,7 @@ int
 cmd_watch(struct ctl *c, int argc, char **argv)
 {
 	struct watch_opts	 o = { .shell = true };
-	struct watcher		 w = { .c = c };
+	struct watcher		 w = { .c = c, .agent_fd = -1 };
 	const struct opt	 opts[] = {
 		{ "type", OPT_STR, &o.type, "<string>",
 		  "What to watch: key, keyprefix, services, nodes, service, "
@@ -570,7 +613,8 @@ cmd_watch(struct ctl *c, int argc, char **argv)
 		    o.type);
 		return 1;
 	}
-	plan = w.plan ? plan_of_file(o.plan) : plan_of_options(c, &o);
+	plan = w.plan ? plan_of_file(o.plan, &w.agent_fd) :
+	    plan_of_options(c, &o);
 	if (plan == NULL)
 		return 1;
 	rc = watch_read(plan, w.plan, &w.watch, err, sizeof(err));

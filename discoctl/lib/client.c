@@ -14,6 +14,7 @@
 
 #include "common/base/charset.h"
 #include "common/base/util.h"
+#include "discoctl/lib/dialed.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/https.h"
 #include "discoctl/lib/progress.h"
@@ -190,9 +191,12 @@ token_header(const struct target *t, char **header)
 
 /* No proxy is asked for this machine itself, whatever http_proxy says; curl
  * would, and Go's clients do not. */
-static bool
-is_loopback(const char *host)
+bool
+url_is_loopback(const char *url)
 {
+	const char	*host = strstr(url, "://");
+
+	host = host == NULL ? url : host + 3;
 	return strncmp(host, "127.", 4) == 0 ||
 	    strncmp(host, "[::1]", 5) == 0 ||
 	    (strncmp(host, "localhost", 9) == 0 &&
@@ -217,7 +221,7 @@ send_to(struct transfer *t, const struct target *target, const char *addr,
 	if (!str_empty(getenv("CONSUL_HTTP_AUTH")))
 		curl_easy_setopt(curl, CURLOPT_USERPWD,
 		    getenv("CONSUL_HTTP_AUTH"));
-	if (is_loopback(strstr(url, "://") + 3))
+	if (url_is_loopback(url))
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	if (unix_path != NULL)
 		curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, unix_path);
@@ -392,6 +396,33 @@ send_somewhere(struct ctl *c, struct transfer *t, const char *addr,
 	return CURLE_OK;
 }
 
+static void
+on_field(const char *line, void *arg)
+{
+	(void)on_header((char *)line, 1, strlen(line), arg);
+}
+
+static CURLcode
+send_dialed(struct transfer *t, const struct target *target, const char *path,
+    const struct curl_slist *headers, char *why, long *status)
+{
+	struct h1	 parser;
+	const char	*error;
+	int		 fd = target->dial(target->arg);
+
+	h1_init(&parser, false);
+	parser.on_field = on_field;
+	parser.field_arg = t;
+	error = fd == -1 ? strerror(errno) :
+	    dialed_get(fd, path, headers, &parser, &t->out);
+	strlcpy(why, str_or(error, ""), CURL_ERROR_SIZE);
+	*status = parser.response.code;
+	h1_clear(&parser);
+	if (fd != -1)
+		close(fd);
+	return error == NULL ? CURLE_OK : CURLE_RECV_ERROR;
+}
+
 static int
 transfer(struct ctl *c, struct transfer *t, const char *method,
     const char *path, const char *what, struct answer *ans)
@@ -425,8 +456,12 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 		headers = curl_slist_append(headers, header);
 	free(header);
 
-	rc = send_somewhere(c, t, addr, method, path, headers, why, &os_err,
-	    &ans->status);
+	if (c->target.dial != NULL)
+		rc = send_dialed(t, &c->target, path, headers, why,
+		    &ans->status);
+	else
+		rc = send_somewhere(c, t, addr, method, path, headers, why,
+		    &os_err, &ans->status);
 	curl_slist_free_all(headers);
 	free(t->socket);
 	if (t->out.err && what != NULL) {

@@ -48,6 +48,8 @@ struct target {
 	const char	*server_name;
 	/* Optional.  A request ends within a second once this returns true. */
 	bool		(*abandoned)(void *arg);
+	/* Optional, and only for GET.  It returns a connected socket, or -1. */
+	int		(*dial)(void *arg);
 	void		*arg;
 };
 
@@ -184,6 +186,8 @@ int request_target(struct ctl *, const char *method, const char *path,
 int request_any(struct ctl *, const char *method, const char *path,
     const char *body, const char *what, struct answer *);
 void answer_free(struct answer *);
+/* Returns true if the URL names this host, for which no proxy is used. */
+bool url_is_loopback(const char *url);
 /* Did the user give a token or a token file? */
 bool token_given(const struct target *);
 /* Returns a file's first word, which the caller frees; NULL after an error. */

@@ -324,6 +324,8 @@ kind_name(enum socket_kind kind)
 		return "HTTPS";
 	case SOCK_SIDECAR_TCP:
 		return "sidecar API";
+	case SOCK_WATCHES:
+		break;			/* nothing listens there */
 	}
 	return "?";
 }

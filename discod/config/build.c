@@ -602,6 +602,25 @@ build_script_variables(const struct build *b)
 	}
 }
 
+/* Decides what the commands of the configuration files get from the agent. */
+static void
+build_confinement(const struct build *b)
+{
+	struct config *c = b->c;
+	char *const *var = b->env->variables;
+
+	c->confine_scripts = v_set(b->v, KEY_CONFINE_SCRIPTS) ?
+	    v_bool(b->v, KEY_CONFINE_SCRIPTS) :
+	    !b->env->as_consul || b->env->uid == 0;
+	if (c->confine_scripts)
+		return;
+	if (v_set(b->v, KEY_SCRIPT_ENV))
+		strs_copy(&c->exec.environment, &c->exec.variables);
+	else
+		for (; var != NULL && *var != NULL; var++)
+			strs_add(&c->exec.environment, *var);
+}
+
 /* What the first leader begins with; afterwards the API's. */
 static void
 build_autopilot(const struct build *b)
@@ -841,6 +860,7 @@ build_checks(const struct build *b, struct defs *d)
 		add_command(c, &c->checks.item[i]);
 	c->exec.any = any;
 	build_script_variables(b);
+	build_confinement(b);
 	strs_copy(&c->exec.watches, &v->v[KEY_WATCHES].list);
 	c->need_exec = any || c->exec.commands.n > 0 ||
 	    c->exec.watches.n > 0;
@@ -921,6 +941,4 @@ config_build(const struct values *v, struct defs *d,
 		addr_listeners(v, env, c, p);
 	list_tcp_listeners(c);
 	(void)config_add_host_addresses(c, &env->ifaces);
-	if (p->line.n == 0)
-		watches_address(v, env, c, p);
 }

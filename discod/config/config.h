@@ -86,6 +86,7 @@ struct config {
 	bool			 run_temporary;	/* run_dir is ours alone, and
 						   goes when we go */
 	bool			 need_exec;	/* execd is to be started */
+	bool			 confine_scripts; /* also those of the files */
 	unsigned		 dns_workers;	/* processes of dnsd */
 	enum sandbox_policy	 sandbox;
 	bool			 auto_reload;	/* when files change */

@@ -355,9 +355,6 @@ void watches_set(struct strs *, const struct json *list, const char *where,
     struct problems *);
 /* The list again, without what may be secret. */
 void watches_show(struct jw *, const struct strs *);
-/* After the listeners: whom the watches ask. */
-void watches_address(const struct values *, const struct config_env *,
-    struct config *, struct problems *);
 
 /* ---- print.c ---- */
 

@@ -1,12 +1,11 @@
 /*
- * Watches: read into the texts that execd gives to `discoctl watch -plan`, and
- * whom they ask.
+ * The watches of the configuration, as the texts that execd gives to
+ * `discoctl watch -plan`.
  */
 #include <ctype.h>
 #include <string.h>
 
 #include "common/schema/walk.h"
-#include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/model/watch.h"
 #include "discod/config/config_int.h"
@@ -95,50 +94,4 @@ watches_show(struct jw *jw, const struct strs *texts)
 		json_free(j);
 	}
 	jw_end_arr(jw);
-}
-
-/* The first address of our own API that a process of execd's user can reach:
- * the socket in the run directory is root's. */
-static const struct listen_addr *
-find_listener(const struct config *c, const struct config_env *env)
-{
-	const struct listen_addr *l;
-	size_t i;
-
-	for (i = 0; i < c->listen.n; i++) {
-		l = &c->listen.item[i];
-		if (l->kind == SOCK_HTTP_TCP)
-			return l;
-		if (l->kind == SOCK_HTTP_UNIX && (env->uid != 0 ||
-		    strcmp(l->key, "addresses.http") == 0))
-			return l;
-	}
-	return NULL;
-}
-
-void
-watches_address(const struct values *v, const struct config_env *env,
-    struct config *c, struct problems *p)
-{
-	const struct listen_addr *l;
-	struct sockaddr_storage ss;
-	const char *ip;
-	char text[ADDR_TEXT_MAX];
-
-	if (c->exec.watches.n == 0)
-		return;
-	if ((l = find_listener(c, env)) == NULL) {
-		problem(p, v_where(v, KEY_WATCHES), "watches: watches require "
-		    "an HTTP listener; set ports.http");
-		return;
-	}
-	if (l->path != NULL) {
-		xasprintf(&c->exec.watch_api, "unix://%s", l->path);
-		return;
-	}
-	ip = strcmp(l->ip, "0.0.0.0") == 0 ? "127.0.0.1" :
-	    strcmp(l->ip, "::") == 0 ? "::1" : l->ip;
-	if (addr_parse(ip, l->port, &ss) == 0)
-		c->exec.watch_api = xstrdup(addr_text(&ss, text,
-		    sizeof(text)));
 }

@@ -284,7 +284,7 @@ START_TEST(hcl_says_what_json_says)
 }
 END_TEST
 
-START_TEST(watches_go_to_execd_with_whom_they_ask)
+START_TEST(watches_go_to_execd_and_need_no_listener)
 {
 	char err[1024] = "", *shown;
 	struct config c;
@@ -296,7 +296,8 @@ START_TEST(watches_go_to_execd_with_whom_they_ask)
 	ck_assert(c.need_exec);
 	ck_assert_uint_eq(c.exec.watches.n, 1);
 	ck_assert_ptr_nonnull(strstr(c.exec.watches.item[0], "secret"));
-	ck_assert_str_eq(c.exec.watch_api, "127.0.0.1:8512");
+	ck_assert(c.confine_scripts);
+	ck_assert_uint_eq(c.exec.environment.n, 0);
 	shown = config_show(c.values, &c);
 	ck_assert_ptr_nonnull(strstr(shown, "\"/bin/true\""));
 	ck_assert_ptr_null(strstr(shown, "secret"));
@@ -305,14 +306,8 @@ START_TEST(watches_go_to_execd_with_whom_they_ask)
 	config_clear(&c);
 
 	ck_assert_msg(load(&c, err, sizeof(err), "discod -dev -config-file "
-	    "%/w.hcl -client 0.0.0.0") == CONFIG_RUN, "%s", err);
-	ck_assert_str_eq(c.exec.watch_api, "127.0.0.1:8500");
+	    "%/w.hcl -http-port -1") == CONFIG_RUN, "%s", err);
 	config_clear(&c);
-	if (unit_skip_if(geteuid() != 0, "needs root to run watches"))
-		return;
-	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
-	    "%/w.hcl -http-port -1"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "require an HTTP listener"));
 }
 END_TEST
 
@@ -458,7 +453,7 @@ main(void)
 	tcase_add_test(tc, a_service_does_not_give_up_joining);
 	tcase_add_test(tc, bad_files_are_named_with_line_and_column);
 	tcase_add_test(tc, hcl_says_what_json_says);
-	tcase_add_test(tc, watches_go_to_execd_with_whom_they_ask);
+	tcase_add_test(tc, watches_go_to_execd_and_need_no_listener);
 	tcase_add_test(tc, a_text_of_hcl_comes_after_all_else);
 	tcase_add_test(tc, the_node_id_is_made_once_and_kept);
 	tcase_add_test(tc, an_impossible_data_directory_is_named);

@@ -33,7 +33,7 @@ world_init(struct world *w)
 	log_set_level(LOG_L_ERR);
 	memset(w, 0, sizeof(*w));
 	w->ev = ev_new();
-	w->runs = runs_new(w->ev, false);
+	w->runs = runs_new(w->ev, NULL);
 }
 
 static void
