@@ -4,8 +4,6 @@
 #ifndef CHECKD_ROOTS_H
 #define CHECKD_ROOTS_H
 
-#define ROOTS_MAX	(4u << 20)	/* bytes of PEM */
-
 /*
  * Returns a descriptor of a file in memory with the trusted certificates in
  * PEM, or -1 after a log line.  It reads files, so call it before the sandbox

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "checkd/roots.h"
 #include "checkd/trust.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/system_ca.h"
 #include "common/base/util.h"
 #include "common/pki/trust.h"
 
@@ -131,7 +131,7 @@ fill_store(struct trust *t, X509_STORE *store)
 	else if (t->ca_fd == -1)
 		return;
 	else if (lseek(t->ca_fd, 0, SEEK_SET) == -1 ||
-	    (pem = fd_read(t->ca_fd, ROOTS_MAX, NULL)) == NULL)
+	    (pem = fd_read(t->ca_fd, SYSTEM_CA_MAX, NULL)) == NULL)
 		log_warn("cannot read the CA certificates");
 	else
 		add_roots(store, pem);

@@ -167,7 +167,7 @@ send_http(const struct watcher *w, const char *text)
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
 	if (url_is_loopback(h->path))
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
-	https_trust_system(curl);
+	https_trust_system(curl, h->path);
 	if (h->skip_verify) {
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);

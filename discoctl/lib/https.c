@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/mman.h>
 
 #include "common/pki/pem.h"
@@ -15,7 +16,6 @@
 
 #define OWN_CA	"/var/lib/disco/secure/ca.pem"	/* where a package has it */
 #define CA_MAX	65536
-#define BUNDLE_MAX (4 << 20)
 
 /* A variable that is true or false; `other` when it is neither. */
 static bool
@@ -38,15 +38,6 @@ set_text(CURL *curl, CURLoption option, const char *text)
 {
 	if (!str_empty(text))
 		curl_easy_setopt(curl, option, text);
-}
-
-void
-https_trust_system(CURL *curl)
-{
-	const char	*bundle = system_ca_bundle();
-
-	set_text(curl, CURLOPT_CAINFO, bundle);
-	set_text(curl, CURLOPT_PROXY_CAINFO, bundle);
 }
 
 #if CURL_AT_LEAST_VERSION(7, 77, 0)
@@ -76,6 +67,45 @@ set_cas(CURL *curl, char *text)
 }
 #endif
 
+static bool
+is_https(const char *url)
+{
+	return strncasecmp(url, "https://", 8) == 0;
+}
+
+static void
+use_bundle(CURL *curl)
+{
+	const char	*bundle = system_ca_bundle();
+
+	set_text(curl, CURLOPT_CAINFO, bundle);
+	set_text(curl, CURLOPT_PROXY_CAINFO, bundle);
+}
+
+/* Trusts the system's CAs, and the extra ones unless that is NULL. */
+static void
+trust_system_and(CURL *curl, const char *extra)
+{
+	static char	*system;	/* Reading it takes milliseconds. */
+	char		*all;
+
+	if (extra == NULL && !system_ca_is_overridden())
+		return;
+	if (system == NULL)
+		system = system_ca_read(false);
+	xasprintf(&all, "%s\n%s", str_or(extra, ""), system);
+	curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+	set_cas(curl, all);
+}
+
+void
+https_trust_system(CURL *curl, const char *url)
+{
+	use_bundle(curl);
+	if (is_https(url))
+		trust_system_and(curl, NULL);
+}
+
 /*
  * Root can read the CA of this host's secure cluster, which its agent has its
  * certificate from.  The system's CAs count as well.
@@ -83,19 +113,13 @@ set_cas(CURL *curl, char *text)
 static void
 trust_cluster(CURL *curl, const char *url)
 {
-	const char	*bundle;
-	char		*own, *system = NULL, *both;
-	size_t		 len;
+	char	*own;
 
-	if (strncmp(url, "https://", 8) != 0 ||
-	    (own = file_read(OWN_CA, CA_MAX, &len)) == NULL)
+	if (!is_https(url))
 		return;
-	if ((bundle = system_ca_bundle()) != NULL)
-		system = file_read(bundle, BUNDLE_MAX, &len);
-	xasprintf(&both, "%s\n%s", own, str_or(system, ""));
-	set_cas(curl, both);
+	own = file_read(OWN_CA, CA_MAX, NULL);
+	trust_system_and(curl, own);
 	free(own);
-	free(system);
 }
 
 /*
@@ -132,7 +156,7 @@ https_setup(CURL *curl, const struct target *t, const char *url)
 	char			*host = NULL, *port = NULL, *as = NULL, *line;
 	CURLU			*u;
 
-	https_trust_system(curl);
+	use_bundle(curl);
 	set_trust(curl, t, url);
 	set_text(curl, CURLOPT_SSLCERT, t->client_cert);
 	set_text(curl, CURLOPT_SSLKEY, t->client_key);
@@ -140,7 +164,7 @@ https_setup(CURL *curl, const struct target *t, const char *url)
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
 	}
-	if (str_empty(t->server_name) || strncmp(url, "https://", 8) != 0 ||
+	if (str_empty(t->server_name) || !is_https(url) ||
 	    (u = curl_url()) == NULL)
 		return NULL;
 	/* The name that is looked for in the certificate is the URL's: so the

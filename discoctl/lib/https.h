@@ -10,8 +10,8 @@
 
 /* The scheme of an address that has none, by CONSUL_HTTP_SSL. */
 const char *https_scheme(void);
-/* Gives curl the system's CAs, whose place the static file cannot assume. */
-void https_trust_system(CURL *);
+/* Gives curl the system's CAs (common/base/system_ca.h) for this URL. */
+void https_trust_system(CURL *, const char *url);
 /*
  * Tells curl what the target says of certificates.  What is returned, or NULL,
  * is freed by the caller after the transfer.
