@@ -106,11 +106,11 @@ list_instances(struct aws *a)
 	    on_page, a);
 }
 
-/* The default profile may be meant for another program, such as a backup. */
+/* A profile or a web identity may be meant for another program. */
 static bool
-default_profile_is_refused(const struct aws *a)
+shared_identity_is_refused(const struct aws *a)
 {
-	return a->profile_used && strcmp(a->profile, "default") == 0 &&
+	return a->shared_identity &&
 	    (a->s->status == 400 || a->s->status == 401 || a->s->status == 403);
 }
 
@@ -124,7 +124,7 @@ aws_search(struct search *s)
 		return -1;
 	if (aws_find_credentials(&a) == 0 && list_instances(&a) == 0)
 		return 0;
-	if (!default_profile_is_refused(&a))
+	if (!shared_identity_is_refused(&a))
 		return -1;
 	search_skip(s);
 	return aws_host_credentials(&a) == -1 ? -1 : list_instances(&a);

@@ -14,7 +14,8 @@ struct aws {
 	const char	*metadata_header;
 	bool		 metadata_opened;
 	const char	*profile;	/* the name of the selected profile */
-	bool		 profile_used;	/* The keys came from that profile. */
+	/* The source of the keys is a profile or a web identity. */
+	bool		 shared_identity;
 	/* These are the texts of the two files. */
 	const char	*config, *credentials;
 };

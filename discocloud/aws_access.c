@@ -236,14 +236,14 @@ aws_find_credentials(struct aws *a)
 	    search_key(s, "secret_access_key"), search_key(s, "session_token"));
 	if (rc == ABSENT)
 		rc = environment_keys(a);
+	if (rc != ABSENT)
+		return rc;
+	rc = web_identity_credentials(a,
+	    search_env(s, "AWS_WEB_IDENTITY_TOKEN_FILE"),
+	    search_env(s, "AWS_ROLE_ARN"),
+	    search_env(s, "AWS_ROLE_SESSION_NAME"));
 	if (rc == ABSENT)
-		rc = web_identity_credentials(a,
-		    search_env(s, "AWS_WEB_IDENTITY_TOKEN_FILE"),
-		    search_env(s, "AWS_ROLE_ARN"),
-		    search_env(s, "AWS_ROLE_SESSION_NAME"));
-	if (rc == ABSENT) {
 		rc = profile_credentials(a, a->profile, 0);
-		a->profile_used = rc != ABSENT;
-	}
+	a->shared_identity = rc != ABSENT;
 	return rc == ABSENT ? aws_host_credentials(a) : rc;
 }

@@ -106,6 +106,7 @@ from_kubeconfig(struct search *s, const char *path, const char *text,
 	if (*rq->url == '\0')
 		return search_fail(s, "%s: current-context does not select a "
 		    "cluster with a server", path);
+	rq->server_name = str_or(tree_text(cluster, "tls-server-name"), NULL);
 	rq->insecure = is_true(cluster, "insecure-skip-tls-verify");
 	if (read_pem(s, path, cluster, "certificate-authority", &rq->ca) == -1)
 		return -1;

@@ -38,6 +38,7 @@ struct request {
 	const char	*headers[2];
 	const char	*aws_scope;	/* "REGION:SERVICE" to sign for */
 	const char	*aws_id, *aws_secret;
+	const char	*server_name;	/* replaces the URL's host in TLS */
 	const char	*ca_file;
 	const char	*ca, *cert, *key;	/* in PEM format */
 	bool		 insecure;	/* does not verify the server */

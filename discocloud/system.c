@@ -33,6 +33,7 @@
 
 static struct {
 	CURL	*curl;		/* keeps the connection from page to page */
+	char	*roots;		/* is read once, if SSL_CERT_DIR is set */
 	int64_t	 total_ms, deadline_ms;
 	char	 error[CURL_ERROR_SIZE];
 } sys;
@@ -76,6 +77,20 @@ set_pem(CURLoption option, const char *pem)
 	return curl_easy_setopt(sys.curl, option, &blob) == CURLE_OK;
 }
 
+/* libcurl would find only the files of SSL_CERT_DIR that have hashed names. */
+static void
+set_directories(void)
+{
+	const char	*dirs = getenv("SSL_CERT_DIR");
+
+	if (str_empty(dirs))
+		return;
+	if (sys.roots == NULL)
+		sys.roots = system_ca_read(false);
+	(void)set_text(CURLOPT_CAPATH, dirs);
+	(void)set_pem(CURLOPT_CAINFO_BLOB, str_or(sys.roots, NULL));
+}
+
 static bool
 set_tls(const struct request *rq)
 {
@@ -93,8 +108,7 @@ set_tls(const struct request *rq)
 	    str_or(getenv("SSL_CERT_FILE"), bundle)))
 		return false;
 	else
-		(void)set_text(CURLOPT_CAPATH,
-		    str_or(getenv("SSL_CERT_DIR"), NULL));
+		set_directories();
 	(void)set_text(CURLOPT_PROXY_CAINFO, bundle);
 	return set_pem(CURLOPT_CAINFO_BLOB, rq->ca) &&
 	    set_pem(CURLOPT_SSLCERT_BLOB, rq->cert) &&
@@ -130,10 +144,44 @@ set_request(const struct request *rq)
 	    set_signature(rq) && set_tls(rq);
 }
 
+/*
+ * libcurl verifies the host of the URL.  So the URL gets the server name, while
+ * the connection and the header Host keep the address.  Adds to both lists, and
+ * returns false if the URL or the name is invalid.
+ */
+static bool
+set_server_name(const struct request *rq, struct curl_slist **headers,
+    struct curl_slist **routes)
+{
+	CURLU	*u = curl_url();
+	char	*host = NULL, *port = NULL, *url = NULL, *text;
+	bool	 ok;
+
+	ok = u != NULL && curl_url_set(u, CURLUPART_URL, rq->url, 0) == 0 &&
+	    curl_url_get(u, CURLUPART_HOST, &host, 0) == 0 &&
+	    curl_url_get(u, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == 0 &&
+	    curl_url_set(u, CURLUPART_HOST, rq->server_name, 0) == 0 &&
+	    curl_url_get(u, CURLUPART_URL, &url, 0) == 0 &&
+	    set_text(CURLOPT_URL, url);
+	if (ok) {
+		xasprintf(&text, "::%s:%s", host, port);
+		*routes = curl_slist_append(*routes, text);
+		free(text);
+		xasprintf(&text, "Host: %s:%s", host, port);
+		*headers = curl_slist_append(*headers, text);
+		free(text);
+	}
+	curl_free(url);
+	curl_free(port);
+	curl_free(host);
+	curl_url_cleanup(u);
+	return ok;
+}
+
 static const char *
 system_fetch(const struct request *rq, struct response *rs)
 {
-	struct curl_slist	*headers = NULL;
+	struct curl_slist	*headers = NULL, *routes = NULL;
 	curl_off_t		 after = 0;
 	CURLcode		 rc;
 	int64_t			 ms = sys.deadline_ms - now_ms();
@@ -146,11 +194,14 @@ system_fetch(const struct request *rq, struct response *rs)
 	curl_easy_reset(sys.curl);
 	if (!set_request(rq))
 		return "libcurl lacks an option; version 7.77 or later has all";
+	if (rq->server_name != NULL && !set_server_name(rq, &headers, &routes))
+		return "the server's URL or tls-server-name is invalid";
 	for (i = 0; i < NELEM(rq->headers); i++)
 		if (rq->headers[i] != NULL)
 			headers = curl_slist_append(headers, rq->headers[i]);
 	sys.error[0] = '\0';
 	(void)curl_easy_setopt(sys.curl, CURLOPT_HTTPHEADER, headers);
+	(void)curl_easy_setopt(sys.curl, CURLOPT_CONNECT_TO, routes);
 	(void)curl_easy_setopt(sys.curl, CURLOPT_ERRORBUFFER, sys.error);
 	(void)curl_easy_setopt(sys.curl, CURLOPT_NOSIGNAL, 1L);
 	(void)curl_easy_setopt(sys.curl, CURLOPT_TIMEOUT_MS, (long)ms);
@@ -158,6 +209,7 @@ system_fetch(const struct request *rq, struct response *rs)
 	(void)curl_easy_setopt(sys.curl, CURLOPT_WRITEDATA, &rs->body);
 	rc = curl_easy_perform(sys.curl);
 	curl_slist_free_all(headers);
+	curl_slist_free_all(routes);
 	if (rs->body.err)
 		return "the response is too large";
 	if (rc != CURLE_OK)
@@ -211,4 +263,5 @@ system_close(void)
 {
 	curl_easy_cleanup(sys.curl);
 	curl_global_cleanup();
+	free(sys.roots);
 }
