@@ -30,10 +30,13 @@ void
 query_timer_record(struct query_timer *t, enum question_kind kind,
     uint64_t start_ns)
 {
-	if (kind != Q_FOREIGN) {
-		t->last_ms = (double)(ev_hrtime() - start_ns) / NS_PER_MS;
-		record_pending(t);
+	/* That was no answer from the cache, so the next query is timed. */
+	if (kind == Q_FOREIGN) {
+		t->skip = 0;
+		return;
 	}
+	t->last_ms = (double)(ev_hrtime() - start_ns) / NS_PER_MS;
+	record_pending(t);
 	t->skip = t->timed++ / GAP_STEP;
 }
 

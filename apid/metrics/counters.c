@@ -17,7 +17,6 @@
 static const char *const classes[SLOTS] = {
 	"1xx", "2xx", "3xx", "4xx", "5xx"
 };
-static const char *const networks[METRIC_LABELS] = { "lan", "wan" };
 static const char *const methods[COUNT_METHODS] = {
 	"GET", "PUT", "DELETE", "POST"
 };
@@ -54,7 +53,7 @@ slots_of(const struct counters *c, enum metric id)
 		return 0;
 	if (row->label == LABEL_NETWORK && metric_row_labeled(row, c->agent) &&
 	    c->agent->server && c->agent->port_wan != 0)
-		return NELEM(networks);
+		return METRIC_LABELS;
 	return row->label == LABEL_STATUS ? NELEM(classes) : 1;
 }
 
@@ -67,7 +66,7 @@ name_of(const struct counters *c, enum metric id, size_t slot)
 	if (row->label == LABEL_STATUS)
 		value = classes[slot];
 	else if (row->label == LABEL_NETWORK)
-		value = networks[slot];
+		value = slot == 0 ? "lan" : "wan";
 	return metric_row_series(row, c->agent, value);
 }
 

@@ -4,7 +4,6 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "common/base/util.h"
 #include "common/types/sample.h"
 
 #define SHIFT_MAX	48
@@ -27,11 +26,7 @@ thin(struct sample *s)
 static void
 keep(struct sample *s, double value)
 {
-	struct doubles	*v = &s->values;
-
-	v->item = xreallocarray(v->item, v->n + 1, sizeof(*v->item));
-	v->item[v->n++] = value;
-	v->set = true;
+	*(double *)VEC_ADD(&s->values) = value;
 }
 
 /* Returns how many of the next n values fall on the sample's spacing. */
