@@ -320,6 +320,8 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 VOTERS=3 tests/fault/year
 	$(MAKE) $(BUILD)/tests/unit/common_takeover_test
 	DEEPER=1 CK_FORK=no $(BUILD)/tests/unit/common_takeover_test
+	$(MAKE) $(BUILD)/tests/unit/catalogd_follower_sim_test
+	RUNS=5000 CK_FORK=no $(BUILD)/tests/unit/catalogd_follower_sim_test
 	BUILD=$(BUILD) PARTS=all tests/interop/rolling
 	BUILD=$(BUILD) PARTS=all VOTERS=5 tests/interop/rolling
 	BUILD=$(BUILD) STOP=TERM LEADER=last tests/interop/rolling-vault

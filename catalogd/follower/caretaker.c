@@ -410,13 +410,14 @@ caretaker_response(struct follower_core *f, const char *address, uint64_t term,
 	if (a != NULL && a->term > f->log.term) {
 		follower_enter_term(f, a->term);
 		step_down(f, now);
-	} else if (a == NULL || a->failed)
+	} else if (a == NULL || a->failed || (p->sent == CONSUL_VOTE &&
+	    !a->ok && f->role == FOLLOWER_CANDIDATE))
 		p->retry_ms = now + RETRY_MS;
 	else if (p->sent == CONSUL_TIMEOUT_NOW)
 		step_down(f, now);
-	else if (p->sent != CONSUL_VOTE)
+	else if (p->sent == CONSUL_VOTE)
+		p->granted = a->ok;
+	else
 		on_replicated(f, p, a, now);
-	else if (!(p->granted = a->ok) && f->role == FOLLOWER_CANDIDATE)
-		p->retry_ms = now + RETRY_MS;
 	advance(f, now);
 }

@@ -259,35 +259,28 @@ links_call(struct links *ls, const char *address,
 		send_call(l);
 }
 
-static struct link *
-find_dial(const struct links *ls, uint32_t id)
-{
-	struct link	*l;
-
-	TAILQ_FOREACH(l, &ls->all, entry)
-		if (l->stream == NULL && (id == 0 || l->dial == id))
-			return l;
-	return NULL;
-}
-
 void
 links_dialed(struct links *ls, uint32_t id, int fd)
 {
 	static const struct stream_ops	 ops = {
 		.data = on_response, .closed = on_closed
 	};
-	struct link			*l;
+	struct link			*l, *next;
 
-	if (fd == -1) {
-		while ((l = find_dial(ls, id)) != NULL)
+	TAILQ_FOREACH_SAFE(l, &ls->all, entry, next) {
+		if (l->stream != NULL || (id != 0 && l->dial != id))
+			continue;
+		if (fd == -1) {
 			link_fail(l);
-	} else if ((l = find_dial(ls, id)) == NULL)
-		close(fd);
-	else {
+			continue;
+		}
 		l->stream = stream_new(ls->ev, fd, &ops, l);
 		stream_limit(l->stream, RESPONSE_MAX);
 		send_call(l);
+		return;
 	}
+	if (fd != -1)
+		close(fd);
 }
 
 struct links *
