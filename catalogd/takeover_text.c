@@ -101,7 +101,7 @@ takeover_describe_outlook(const struct takeover_decision *d,
 		result = "would lose some features";
 	xasprintf(&text, "A takeover %s. disco's servers have %zu of %zu "
 	    "votes. %s take over whenever no Consul server responds, even "
-	    "during a reboot, and putting Consul back cannot undo that.",
+	    "during a restart, and putting Consul back cannot undo that.",
 	    result, d->votes, d->voters, 2 * d->votes > d->voters ?
 	    "They are a majority, so they" : "Once they are a majority, they");
 	return text;
