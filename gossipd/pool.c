@@ -150,6 +150,9 @@ observe_wan(enum metric id, double value)
 	metric_add(id, 1, value, 1);
 }
 
+static const struct swim_meter lan_meter = { observe_lan, gossipd_now };
+static const struct swim_meter wan_meter = { observe_wan, gossipd_now };
+
 void
 pool_observe(const struct pool *p, enum metric id, size_t value)
 {
@@ -202,8 +205,6 @@ pool_conf(const struct pool *p)
 	s.swim.members_max = pool_members_max(p);
 	s.members_max = SERF_MEMBERS_FACTOR * s.swim.members_max;
 	s.swim.wall_ms = wall_ms;
-	s.swim.observe = p->wan ? observe_wan : observe_lan;
-	s.swim.clock_ns = gossipd_now;
 	s.swim.route_max = route_payload_max;
 	s.swim.overhead = layers_overhead(&p->layers);
 	s.reconnect_timeout_ns = ns_or(p->wan ? g->reconnect_timeout_wan :
@@ -294,6 +295,7 @@ come_alive(struct pool *p, const struct sockaddr_storage *ss)
 	p->idents = idents_new();
 	idents_seed(p->idents, rng_next(&rng), rng_next(&rng));
 	p->serf = serf_new(&conf, p->idents, &pool_serf_ops, p, rng_next(&rng));
+	swim_set_meter(serf_swim(p->serf), p->wan ? &wan_meter : &lan_meter);
 	serf_resume(p->serf, &clocks);
 	put_tags(p, &meta);
 	serf_start(p->serf, gossipd_now(), span_str(p->name), &addr,

@@ -464,21 +464,27 @@ forgive_stall(struct swim *s, uint64_t now)
 }
 
 void
+swim_set_meter(struct swim *s, const struct swim_meter *meter)
+{
+	s->meter = meter;
+}
+
+void
 swim_observe(const struct swim *s, enum metric id, double value)
 {
-	if (s->conf.observe != NULL)
-		s->conf.observe(id, value);
+	if (s->meter != NULL)
+		s->meter->observe(id, value);
 }
 
 static void
 gossip_timed(struct swim *s, uint64_t now)
 {
-	uint64_t	start = s->conf.clock_ns != NULL ? s->conf.clock_ns() : 0;
+	uint64_t	start = s->meter != NULL ? s->meter->clock_ns() : 0;
 
 	swim_gossip(s, now);
-	if (s->conf.clock_ns != NULL)
+	if (s->meter != NULL)
 		swim_observe(s, METRIC_GOSSIP,
-		    (double)(s->conf.clock_ns() - start) / NS_PER_MS);
+		    (double)(s->meter->clock_ns() - start) / NS_PER_MS);
 }
 
 void

@@ -61,10 +61,6 @@ struct swim_conf {
 	int64_t		(*wall_ms)(void);
 	/* Returns the largest packet that the route carries whole; or NULL. */
 	size_t		(*route_max)(const struct gaddr *);
-	/* Records a value of a metric; or NULL. */
-	void		(*observe)(enum metric, double);
-	/* Returns a precise time, only for observe(); or NULL. */
-	uint64_t	(*clock_ns)(void);
 };
 /* memberlist's LAN values, with the reclaim time that Consul sets. */
 extern const struct swim_conf swim_conf_lan;
@@ -184,6 +180,13 @@ const char *swim_merge(struct swim *, uint64_t now, const uint8_t *, size_t);
  */
 bool swim_sender_is_behind(const struct swim *, struct span name);
 
+/* Where the metrics of a pool go. */
+struct swim_meter {
+	void		(*observe)(enum metric, double);
+	uint64_t	(*clock_ns)(void);	/* precise; only for metrics */
+};
+/* The meter is borrowed.  Without one, nothing is measured. */
+void swim_set_meter(struct swim *, const struct swim_meter *);
 /* Records a value of a metric. */
 void swim_observe(const struct swim *, enum metric, double);
 /* Logs a line. */

@@ -101,6 +101,7 @@ struct swim {
 	struct swim_conf	 conf;
 	struct swim_ops		 ops;
 	void			*arg;
+	const struct swim_meter	*meter;		/* or NULL */
 	struct idents		*idents;
 	struct rng		 rng;
 
