@@ -429,7 +429,7 @@ refuse_write_of_watch(struct request *r)
 {
 	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET)
 		return false;
-	reply_text(r, 403, "The connection of a watch serves only GET requests");
+	reply_text(r, 403, "A watch can send only GET requests");
 	return true;
 }
 

@@ -81,7 +81,7 @@ bool put_txt(struct answering *, enum section, struct owner *,
 void put_soa(struct answering *, enum section);
 
 /*
- * Returns the owner for a name that we have made, such as that of a node.  If the
+ * Returns the owner for a generated name, such as that of a node.  If the
  * response uses alt_domain, the name is in buf, which has DNS_NAME_MAX bytes.
  */
 struct owner own_name(const struct answering *, const uint8_t *name, size_t len,

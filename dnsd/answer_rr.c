@@ -5,7 +5,7 @@
 
 #include "dnsd/answer_i.h"
 
-/* Views have names under the main domain.  One that would not fit stays there. */
+/* Views use the main domain.  A name that would not fit stays in it. */
 struct owner
 own_name(const struct answering *a, const uint8_t *name, size_t len,
     uint8_t *buf)

@@ -5,8 +5,8 @@
  * The daemon that sent the order decides when a command runs and what its exit
  * status means.
  *
- * A process cannot leave a sandbox.  So if confine_scripts is false, execd keeps
- * the agent's privileges, and confines each other command after its fork.
+ * A process cannot leave a sandbox.  So if confine_scripts is false, execd
+ * keeps the agent's privileges, and confines a command after its fork.
  */
 #include <string.h>
 

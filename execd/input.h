@@ -17,9 +17,9 @@ struct input;
 
 /*
  * Copies the data, and stores the process's end of the socket in *fd, which the
- * caller closes.  Unless it is -1, the descriptor `passed` is sent with the data,
- * and must stay open until then.  Returns NULL with errno set if there is no
- * socket.
+ * caller closes.  Unless it is -1, the descriptor `passed` is sent with the
+ * data, and must stay open until then.  Returns NULL with errno set if there is
+ * no socket.
  */
 struct input *input_new(struct ev *, const void *, size_t, int passed, int *fd);
 /* Wipes the data.  NULL is allowed. */

@@ -1,5 +1,5 @@
 /*
- * fork and exec.  The new process gets /dev/null, a pipe, the given environment,
+ * fork and exec.  The new process gets /dev/null, a pipe, its environment,
  * default signals and a session of its own.  Unless it is unconfined, it also
  * gets execd's sandbox and resource limits.
  */

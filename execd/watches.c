@@ -47,7 +47,7 @@ struct watch_run {
 	enum watch_state	 state;
 	char			*plan, *title;
 	bool			 wanted;
-	bool			 hinted;	/* at confine_scripts */
+	bool			 hinted;	/* The log has named the key. */
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
@@ -157,7 +157,7 @@ watch_run_free(struct watch_run *w)
 }
 
 /*
- * An unconfined handler may have started a service in the watch's process group.
+ * An unconfined handler may have started a service in the same process group.
  * So only the watch gets the signal, and it ends a handler that still runs.
  */
 static void
@@ -313,8 +313,9 @@ watches_set(struct watches *ws, const struct conf_exec *conf)
 	struct watch_run	*w, *next;
 	const char	*plan;
 	size_t		 i;
-	bool		 same = strs_equal(&ws->environment, &conf->environment);
+	bool		 same;
 
+	same = strs_equal(&ws->environment, &conf->environment);
 	strs_clear(&ws->environment);
 	strs_copy(&ws->environment, &conf->environment);
 	TAILQ_FOREACH(w, &ws->list, entry)

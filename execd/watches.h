@@ -12,7 +12,7 @@
 struct watches;
 
 /*
- * runs reaps all processes of execd, and tells of those of watches.  agent_fd is
+ * runs reaps all processes of execd, and reports those of watches.  agent_fd is
  * the socket SOCK_WATCHES, which stays the caller's.
  */
 struct watches *watches_new(struct child *, struct runs *, int agent_fd,

@@ -328,8 +328,8 @@ ep_operator_keyring(struct request *r)
 	struct keyring_args	 args = { 0 };
 	const struct apid	*a = r->apid;
 	size_t			 i;
-	bool			 on_client = consul_version_has(a->agent.version,
-				    CONSUL_CLIENT_KEYRING);
+	bool			 on_client = consul_version_has(
+				    a->agent.version, CONSUL_CLIENT_KEYRING);
 
 	r->blame = "Bad request: Request decode failed: ";
 	if (r->method != M_GET &&

@@ -14,7 +14,7 @@
 
 /*
  * execd starts a watch with this as -http-addr, and sends it the socket that
- * leads to the agent (SOCK_WATCHES).  Without that, the address reaches nothing.
+ * leads to the agent (SOCK_WATCHES).  The address itself reaches nothing.
  */
 #define WATCH_AGENT_ADDRESS	"unix:///dev/null/agent"
 

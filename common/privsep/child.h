@@ -61,9 +61,9 @@ struct child_ops {
 int child_main(int argc, char **argv, const struct child_ops *, void *arg);
 
 /*
- * Applies the role's user and sandbox to a process that an unconfined daemon has
- * forked.  On failure it prints the reason and exits.  In any other daemon it
- * does nothing, because the process has inherited the sandbox.
+ * Applies the role's user and sandbox to a process that an unconfined daemon
+ * has forked.  On failure it prints the reason and exits.  In any other daemon
+ * it does nothing, because the process has inherited the sandbox.
  */
 void child_confine(struct child *);
 

@@ -49,8 +49,8 @@ warn_of_rules(const char *rules, const char *argument)
 
 	if (argument != NULL && rules[strspn(rules, " \t\r\n")] == '\0' &&
 	    (*argument == '@' || *argument == '-'))
-		fprintf(stderr, "Warning: %s is empty, so the policy now has no "
-		    "rules\n", *argument == '@' ? argument + 1 :
+		fprintf(stderr, "Warning: %s is empty, so the policy now has "
+		    "no rules\n", *argument == '@' ? argument + 1 :
 		    "standard input");
 	if (warning != NULL)
 		fprintf(stderr, "Warning: %s\n", warning);

@@ -13,7 +13,7 @@
  * Sends a GET request, feeds the response to the parser, and appends its body.
  * Returns NULL, or why it has failed.  The caller closes the socket.
  */
-const char *dialed_get(int fd, const char *path, const struct curl_slist *headers,
-    struct h1 *, struct wbuf *body);
+const char *dialed_get(int fd, const char *path,
+    const struct curl_slist *headers, struct h1 *, struct wbuf *body);
 
 #endif

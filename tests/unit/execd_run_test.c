@@ -141,6 +141,24 @@ until_gone(struct world *w, pid_t pid)
 
 /* ---- */
 
+START_TEST(a_configured_command_is_listed_and_from_a_file)
+{
+	struct conf_exec	 conf = { .any = true };
+	struct msg_run		 run = { .from_file = true };
+	struct exec_command	*c;
+
+	strs_add(&run.args, "/bin/check");
+	ck_assert(!exec_configured(&conf, &run));
+	c = VEC_ADD(&conf.commands);
+	strs_copy(&c->args, &run.args);
+	ck_assert(exec_configured(&conf, &run));
+	run.from_file = false;
+	ck_assert(!exec_configured(&conf, &run));
+	schema_clear(&msg_run_schema, &run);
+	schema_clear(&conf_exec_schema, &conf);
+}
+END_TEST
+
 START_TEST(only_configured_commands_are_allowed)
 {
 	struct conf_exec	 conf;
@@ -503,6 +521,7 @@ START_TEST(cancelled_command_ends_in_silence)
 END_TEST
 
 UNIT_MAIN("execd_run",
+    a_configured_command_is_listed_and_from_a_file,
     only_configured_commands_are_allowed,
     exit_status_and_both_outputs_come_back,
     failures_to_start_have_their_words,
