@@ -66,7 +66,8 @@ takeover_describe_wait(const struct takeover_decision *d, const char *data_dir)
 		break;
 	case WAIT_SPENT:
 		text = xstrdup("This host has no current Raft log and no vote, "
-		    "and no disco server reports a leader.");
+		    "and no disco server reports a leader. If it was the only "
+		    "server, start it with -restore and a backup.");
 		break;
 	}
 	return text;

@@ -42,7 +42,7 @@ has_consul_log(const struct parent *p)
 	return has_entry(p, "raft/raft.db") || has_entry(p, "raft/wal");
 }
 
-/* Returns true if Consul could start here with a state of its own. */
+/* Returns true if Consul has had a state here, and could start again. */
 static bool
 lacks_fence(const struct parent *p)
 {
@@ -54,7 +54,8 @@ lacks_fence(const struct parent *p)
 	path = fence_path(p->cfg.data_dir);
 	missing = access(path, F_OK) == -1;
 	free(path);
-	return missing && (has_consul_log(p) || has_entry(p, "raft/snapshots"));
+	return missing && (has_consul_log(p) ||
+	    has_entry(p, "raft/snapshots") || has_entry(p, "raft.old"));
 }
 
 /* Returns NULL, or an error message that the caller frees. */
@@ -116,9 +117,9 @@ consul_guard_check(struct parent *p)
 	else {
 		xasprintf(&text, "data_dir: %s: %s. To continue with Consul's "
 		    "data, move %s/catalog/raft away. To continue with "
-		    "disco's data, move %s/raft away.%s", dir, why, dir, dir,
-		    ours.votes_alone ? "" : " This server has other voters, so "
-		    "it uses disco's data for now.");
+		    "disco's data, rename %s/raft to raft.old.%s", dir, why,
+		    dir, dir, ours.votes_alone ? "" : " This server has other "
+		    "voters, so it uses disco's data for now.");
 		if (ours.votes_alone)
 			start_fail(p, "%s", text);
 	}

@@ -20,6 +20,7 @@
  * them.
  */
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +37,7 @@
 #include "common/base/util.h"
 #include "common/model/owner.h"
 
+#define ABANDONED_MS	1000	/* Some clients half-close at once. */
 #define WATCH_AFTER_MS	1000
 #define PENDING_ROUNDS	16
 #define PENDING_MAX	256	/* requests of a listener */
@@ -117,6 +119,17 @@ on_quiet_timer(void *arg)
 		c->watch = ev_io_new(a->ev, c->fd, on_hangup, c);
 		ev_io_set(c->watch, EV_HANGUP);
 	}
+}
+
+bool
+conn_is_abandoned(const struct conn *c)
+{
+	struct tcp_info	info;
+	socklen_t	len = sizeof(info);
+
+	return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+	    info.tcpi_state != TCP_ESTABLISHED &&
+	    info.tcpi_last_data_recv >= ABANDONED_MS;
 }
 
 /* ---- who is too slow ---- */

@@ -76,6 +76,11 @@ struct conn *conn_of(struct MHD_Connection *);
 /* Starts and stops the time limit for receiving a complete request. */
 void conn_await_request(struct conn *);
 void conn_request_came(struct conn *);
+/*
+ * Returns true if the request has waited in the kernel, as during a pause, and
+ * the client has closed the connection meanwhile.  It may have written again.
+ */
+bool conn_is_abandoned(const struct conn *);
 /* Charges a connection within the limit to the token of its request. */
 void conn_own(struct conn *);
 /*

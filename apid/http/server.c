@@ -457,7 +457,10 @@ begin(struct request *r)
 	r->kept.pinned = true;
 	if (c != NULL)
 		conn_request_came(c);
-	if (c == NULL || conn_is_admitted(c))
+	if (c != NULL && (r->method & M_WRITES) != 0 && conn_is_abandoned(c))
+		reply_text(r, 408, "The request was not executed, because its "
+		    "connection was closed while it waited");
+	else if (c == NULL || conn_is_admitted(c))
 		r->apid->hooks->dispatch(r);
 	else {
 		r->keep_body = true;
