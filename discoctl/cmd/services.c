@@ -111,7 +111,6 @@ static int
 read_file(const char *path, struct service_def_vec *out)
 {
 	struct json	*root = parse_file(path), *j;
-	size_t		 before = out->n;
 	int		 rc = 0;
 
 	if (root == NULL)
@@ -125,9 +124,10 @@ read_file(const char *path, struct service_def_vec *out)
 	for (j = rc == 0 ? root->child : NULL; j != NULL; j = j->next)
 		if (read_member(j, path, out) == -1)
 			rc = -1;
+	if (rc == 0 && root->child == NULL)
+		fprintf(stderr, "Warning: %s is empty, and defines no "
+		    "service\n", path);
 	json_free(root);
-	if (rc == 0 && out->n == before)
-		fprintf(stderr, "Warning: %s defines no service\n", path);
 	return rc;
 }
 
