@@ -55,7 +55,8 @@ static void
 log_file(const uint8_t *p, size_t n, const struct wal_segment *segment)
 {
 	uint8_t *db = memcpy(xmalloc(n + 1), p, n);
-	struct consul_log log = { db, n, segment != NULL, segment, 1 };
+	struct consul_log log = { .db = db, .dblen = n, .wal = segment != NULL,
+	    .segment = segment, .nsegments = 1 };
 	struct consul_summary v = { 0 };
 	struct store *s = store_new();
 	char err[512] = "";
