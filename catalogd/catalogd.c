@@ -204,11 +204,14 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 		return;
 	}
 	local_reads_metrics(c->reads, &st->numbers);
+	if (takeover_voter(c->takeover) != NULL) {
+		voter_stats(takeover_voter(c->takeover), m);
+		voter_metrics(takeover_voter(c->takeover), &st->numbers);
+		return;
+	}
 	snprintf(n, sizeof(n), "%zu", c->lan.nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
-	if (takeover_voter(c->takeover) != NULL)
-		voter_stats(takeover_voter(c->takeover), m);
 }
 
 static void

@@ -321,6 +321,25 @@ put_configuration(struct strmap *m, const struct consul_tail *tail)
 	put_number(m, "raft.latest_configuration_index", tail->conf_index);
 }
 
+static bool
+knows_leader(const struct voter *f)
+{
+	return follower_hears_leader(&f->core, ev_now(f->env.ev),
+	    f->core.timeout_ms);
+}
+
+void
+voter_metrics(const struct voter *f, struct strmap *m)
+{
+	put_number(m, "raft.has_leader", knows_leader(f));
+	put_number(m, "raft.last_index", f->core.log.tail.index);
+	put_number(m, "server.isLeader", 0);
+	if (knows_leader(f))
+		return;
+	put_number(m, "autopilot.healthy", 0);
+	put_number(m, "autopilot.failure_tolerance", 0);
+}
+
 /* A follower applies nothing, so a committed entry counts as applied. */
 void
 voter_stats(const struct voter *f, struct strmap *m)
@@ -333,8 +352,8 @@ voter_stats(const struct voter *f, struct strmap *m)
 	strmap_put(m, "consul.server", "true");
 	strmap_put(m, "consul.bootstrap", "false");
 	strmap_put(m, "consul.leader", "false");
-	strmap_put(m, "consul.leader_addr", follower_hears_leader(core,
-	    ev_now(f->env.ev), core->timeout_ms) ? core->leader : "");
+	strmap_put(m, "consul.leader_addr",
+	    knows_leader(f) ? core->leader : "");
 	strmap_put(m, "raft.state", "Follower");
 	put_number(m, "raft.term", log->term);
 	put_number(m, "raft.last_log_index", log->tail.index);

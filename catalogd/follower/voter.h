@@ -56,5 +56,7 @@ int voter_disk_error(const struct voter *);
 void voter_last_contact(const struct voter *, char *, size_t);
 /* Adds the Raft statistics of a Consul server. */
 void voter_stats(const struct voter *, struct strmap *);
+/* Adds the gauges that any server has while it is not the leader. */
+void voter_metrics(const struct voter *, struct strmap *);
 
 #endif
