@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <strings.h>
 #include <sys/socket.h>
 
@@ -245,15 +246,30 @@ is_listed_user(const struct strs *users, uid_t uid)
  * nothing from him.  But a page in his browser is not himself, nor are the
  * clients of his proxy.
  */
+static bool
+local_user(const struct request *r, struct ucred *peer)
+{
+	const struct browser_head	 head = head_of(r);
+
+	return r->listener->kind == SOCK_HTTP_UNIX && !browser_sent(&head) &&
+	    !is_passed_on(r, &head) && client_process(r, peer);
+}
+
 bool
 client_is_admin(const struct request *r)
 {
-	const struct browser_head	 head = head_of(r);
-	struct ucred			 peer;
+	struct ucred	 peer;
 
-	return r->listener->kind == SOCK_HTTP_UNIX && !browser_sent(&head) &&
-	    !is_passed_on(r, &head) && client_process(r, &peer) &&
+	return local_user(r, &peer) &&
 	    (peer.uid == 0 || is_listed_user(&r->apid->http.admins, peer.uid));
+}
+
+bool
+client_is_own_user(const struct request *r)
+{
+	struct ucred	 peer;
+
+	return local_user(r, &peer) && peer.uid == geteuid();
 }
 
 void

@@ -20,6 +20,8 @@ bool client_addr(const struct request *, struct sockaddr_storage *);
 bool client_is_near(const struct request *);
 /* Is it root or a user in acl.admins, connected over the Unix socket? */
 bool client_is_admin(const struct request *);
+/* Is it the user that apid runs as, connected in the same way? */
+bool client_is_own_user(const struct request *);
 /* Describes the client for a log message.  Returns buf. */
 const char *client_text(const struct request *, char *buf, size_t);
 /*
