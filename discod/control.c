@@ -20,6 +20,8 @@
 
 /* Tells the next process that it replaces a running agent, and its run_dir. */
 #define RESTART_VARIABLE	"DISCO_RESTARTED_IN"
+/* The same directory, also after a start that has failed. */
+#define RUN_DIR_VARIABLE	"DISCO_KEEP_RUN_DIR"
 #define DELETED			" (deleted)"
 #define LOOP_TIMEOUT_S		2	/* the event loop waits this long */
 #define START_TIMEOUT_S		30
@@ -167,6 +169,8 @@ control_start(struct parent *p, int argc, char **args)
 	c->args = args;
 	c->run_dir = xstrdup(getenv(RESTART_VARIABLE));
 	(void)unsetenv(RESTART_VARIABLE);
+	config_keep_run_dir(str_or(getenv(RUN_DIR_VARIABLE), ""));
+	(void)unsetenv(RUN_DIR_VARIABLE);
 	if (!(c->was_running = c->run_dir != NULL))
 		c->run_dir = config_guess_run_dir(argc, args);
 	if ((fd = take_request(c->run_dir, START_TIMEOUT_S, &q)) == -1)
@@ -221,10 +225,6 @@ check_configuration(const struct parent *p)
 
 	if (p->cfg.data_dir == NULL)
 		return xstrdup("the agent needs a -data-dir");
-	if (p->cfg.run_temporary)
-		return xstrdup("the agent's run directory is temporary; add "
-		    "disco { run_dir = \"" CONTROL_RUN_DIR "\" } to its "
-		    "configuration, and restart it");
 	if (config_reload(&p->cfg, &fresh, error, sizeof(error)) != CONFIG_RUN)
 		return xstrdup(error);
 	config_clear(&fresh);
@@ -351,6 +351,7 @@ execute_again(const struct parent *p)
 		(void)setenv("NOTIFY_SOCKET", p->notify_path, 1);
 	if (!c->failed)
 		(void)setenv(RESTART_VARIABLE, c->run_dir, 1);
+	(void)setenv(RUN_DIR_VARIABLE, str_or(c->run_dir, ""), 1);
 	(void)fd_close_range(STDERR_FILENO + 1, ~0u, true);
 	execv(path, c->args);
 	fprintf(stderr, "discod: cannot restart %s: %s\n", path,

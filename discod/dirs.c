@@ -85,6 +85,51 @@ dirs_of(const struct parent *p, enum proc proc)
 	return path;
 }
 
+/* Returns the owner of the entry if that is another user, or NULL. */
+static char *
+other_owner(const char *data_dir, const char *name)
+{
+	const struct passwd	*pw;
+	struct stat		 st;
+	char			*path, *owner = NULL;
+
+	xasprintf(&path, "%s/%s", data_dir, name);
+	if (lstat(path, &st) == 0 && st.st_uid != geteuid()) {
+		pw = getpwuid(st.st_uid);
+		xasprintf(&owner, "%s belongs to %s", path,
+		    pw != NULL ? pw->pw_name : "another user");
+	}
+	free(path);
+	return owner;
+}
+
+char *
+dirs_explain_denial(const struct parent *p, const char *error)
+{
+	struct config	 c;
+	char		*owner = NULL, *text = NULL;
+
+	if (geteuid() == 0 || p->argc == 0 ||
+	    strstr(error, strerror(EACCES)) == NULL)
+		return NULL;
+	/* The configuration may not have been loaded. */
+	free(config_load_identity(p->argc, p->argv, &c));
+	if (c.data_dir != NULL && strstr(error, c.data_dir) != NULL) {
+		owner = other_owner(c.data_dir, "node-id");
+		for (enum proc i = 0; owner == NULL && i < PROC_MAX; i++)
+			if (dirs_name(i) != NULL)
+				owner = other_owner(c.data_dir, dirs_name(i));
+	}
+	if (owner != NULL)
+		xasprintf(&text, "; %s; if the agent was started as root by "
+		    "mistake, run as root: chown -R %lu:%lu '%s'", owner,
+		    (unsigned long)geteuid(), (unsigned long)getegid(),
+		    c.data_dir);
+	free(owner);
+	config_clear(&c);
+	return text;
+}
+
 /* File systems without changeable owners fail in these ways, or not at all. */
 static bool
 is_refusal(int error)
@@ -166,15 +211,25 @@ make_data_dirs(struct parent *p)
 	}
 }
 
+static bool
+is_own_directory(const char *path)
+{
+	struct stat	st;
+
+	return lstat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
+	    st.st_uid == geteuid();
+}
+
 static void
 make_run_dir(struct parent *p)
 {
 	struct stat	st;
 
-	/* In a directory that others write to it must be new. */
+	/* In a directory that others write to it must be new, or ours. */
 	if (p->cfg.run_temporary) {
 		leftover_remove(p->cfg.run_dir);
-		if (mkdir(p->cfg.run_dir, 0755) == -1)
+		if (mkdir(p->cfg.run_dir, 0755) == -1 &&
+		    !(errno == EEXIST && is_own_directory(p->cfg.run_dir)))
 			start_fail(p, "cannot create the run directory %s: %s; "
 			    "choose another -run-dir%s", p->cfg.run_dir,
 			    strerror(errno), errno == EROFS ?
@@ -279,7 +334,8 @@ dirs_remove(struct parent *p)
 		close(p->pid_fd);
 		p->pid_fd = -1;
 	}
-	if (!p->run_made)
+	/* The command that has asked for a restart waits in the directory. */
+	if (!p->run_made || p->restart)
 		return;
 	if (p->empty_dir != NULL)
 		(void)rmdir(p->empty_dir);

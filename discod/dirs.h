@@ -29,6 +29,12 @@ const char *dirs_user(const struct parent *, enum proc);
 /* Logs the children that do not run under their own accounts. */
 void dirs_log_owners(const struct parent *);
 
+/*
+ * If the error comes from files in the data directory that another user owns,
+ * returns the remedy, which the caller appends and frees.  Otherwise NULL.
+ */
+char *dirs_explain_denial(const struct parent *, const char *error);
+
 /* Removes the pid file, and the run directory if it is temporary. */
 void dirs_remove(struct parent *);
 

@@ -302,6 +302,7 @@ main(int argc, char **argv)
 	secure_finish_worker(&p);
 	founding_abort(&p);
 	consul_guard_end(&p);
+	start_record(&p, p.exit_status != 0 ? p.failure : NULL);
 	log_info(LOG_STOPPED "%d", p.exit_status);
 	if (p.waiter != -1)
 		sinks_flush(&p);

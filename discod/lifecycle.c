@@ -66,6 +66,7 @@ suite_check_ready(struct parent *p)
 	founding_commit(p);
 	consul_guard_commit(p);
 	control_commit(p);
+	start_record(p, NULL);
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);
 	agent_log_as_consul(LOG_CONSUL_MODULE, "Consul agent running!");

@@ -261,7 +261,7 @@ add_bound(struct parent *p, const struct listen_addr *a, unsigned worker,
 	}
 }
 
-/* Consul needs no Unix socket, and nothing uses one in a temporary directory. */
+/* Consul needs no Unix socket, so its unit may forbid them. */
 static bool
 is_forbidden_extra(const struct parent *p, const struct listen_addr *a)
 {

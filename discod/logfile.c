@@ -23,6 +23,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "common/base/advice.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
@@ -155,11 +156,13 @@ is_consuls(const char *line)
 static void
 on_line(struct sink *s, const char *line)
 {
-	char	buf[SINK_LINE + 128];
-	size_t	n;
+	char	 buf[SINK_LINE + 128], *advice = NULL;
+	size_t	 n;
 
 	if (*line == '\0' || (is_consuls(line) && !s->parent->cfg.as_consul))
 		return;
+	if (s->parent->cfg.as_consul && strstr(line, "discoctl ") != NULL)
+		line = advice = advice_for_command(line);
 	remember(s, line);
 	if (level_of(line) != NULL)
 		n = (size_t)snprintf(buf, sizeof(buf), "%s\n", line);
@@ -167,6 +170,7 @@ on_line(struct sink *s, const char *line)
 		n = log_line(buf, sizeof(buf), LOG_L_WARN, proc_name(s->proc),
 		    line);
 	out(s, buf, n);
+	free(advice);
 }
 
 /* Takes lines from a buffer of SINK_LINE bytes.  Returns how much is left. */

@@ -5,6 +5,7 @@
  * To detach is to fork first and do everything in the second process; the
  * first waits at a pipe for one byte, or for its end.
  */
+#include <bsd/string.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -14,29 +15,53 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/advice.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/privsep/agent_log.h"
+#include "common/privsep/failed_start.h"
 #include "common/privsep/helper.h"
+#include "discod/dirs.h"
 #include "discod/log_output.h"
 #include "discod/start.h"
+
+static bool
+has_argument(int argc, char **argv, const char *word)
+{
+	for (int i = 1; i < argc; i++)
+		if (strcmp(argv[i], word) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_start(int argc, char **argv)
+{
+	return !has_argument(argc, argv, "-n") &&
+	    !has_argument(argc, argv, "-validate") &&
+	    !has_argument(argc, argv, PREPARE_UPGRADE_ARG);
+}
 
 bool
 start_is_service(int argc, char **argv)
 {
-	bool	service = false;
-	int	i;
+	return is_start(argc, argv) && has_argument(argc, argv, "-service");
+}
 
-	for (i = 1; i < argc; i++) {
-		if (strcmp(argv[i], "-n") == 0 ||
-		    strcmp(argv[i], "-validate") == 0 ||
-		    strcmp(argv[i], PREPARE_UPGRADE_ARG) == 0)
-			return false;
-		service |= strcmp(argv[i], "-service") == 0;
-	}
-	return service;
+/* The configuration also says this, but it may be what failed. */
+static bool
+is_consul(const struct parent *p)
+{
+	return p->argc > 0 && strcmp(basename(p->argv[0]), "consul") == 0;
+}
+
+void
+start_record(const struct parent *p, const char *failure)
+{
+	if (is_consul(p) && is_start(p->argc, p->argv))
+		failed_start_write(failure);
 }
 
 /*
@@ -69,14 +94,23 @@ log_failure(const struct parent *p, const char *text)
 void
 start_fail(struct parent *p, const char *fmt, ...)
 {
-	char	text[4096];
-	va_list	ap;
+	char	 text[4096], *more;
+	va_list	 ap;
 
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	if ((more = dirs_explain_denial(p, text)) != NULL)
+		strlcat(text, more, sizeof(text));
+	free(more);
+	if (is_consul(p)) {
+		more = advice_for_command(text);
+		strlcpy(text, more, sizeof(text));
+		free(more);
+	}
 	fprintf(stderr, "discod: %s\n", text);
 	log_failure(p, text);
+	start_record(p, text);
 	str_set(&p->failure, text);
 	start_done(p, 1);
 	p->undo(p);

@@ -36,4 +36,10 @@ void start_fail(struct parent *, const char *fmt, ...);
  */
 void start_banner(const struct parent *);
 
+/*
+ * Under the name consul, keeps the reason why the agent did not start for
+ * doctor.  NULL removes it.  start_fail() calls this function itself.
+ */
+void start_record(const struct parent *, const char *failure);
+
 #endif

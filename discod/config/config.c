@@ -133,6 +133,15 @@ admins(struct config *c)
 	}
 }
 
+static char kept_temp_name[TEMP_NAME_MAX];
+
+void
+config_keep_run_dir(const char *dir)
+{
+	if (strlen(dir) < sizeof(kept_temp_name))
+		memcpy(kept_temp_name, dir, strlen(dir) + 1);
+}
+
 /* For the sockets of a node that leaves nothing behind: several of them may
  * be on one machine.  Short, for a socket's name has 108 bytes. */
 static const char *
@@ -141,6 +150,8 @@ temp_name(char name[TEMP_NAME_MAX])
 	const char *const dirs[] = { getenv("TMPDIR"), "/tmp", "/dev/shm" };
 	char uuid[37];
 
+	if (kept_temp_name[0] != '\0')
+		return kept_temp_name;
 	uuid_make(uuid);
 	for (size_t i = 0; i < NELEM(dirs); i++) {
 		if (dirs[i] == NULL || dirs[i][0] != '/' ||

@@ -143,6 +143,8 @@ char *config_load_identity(int argc, char **argv, struct config *);
  * sets another.  The caller frees it.  Returns NULL if it is unknown.
  */
 char *config_guess_run_dir(int argc, char **argv);
+/* Makes this the temporary run directory, for an agent that restarts itself. */
+void config_keep_run_dir(const char *);
 /*
  * A file in the first configuration directory.  It sets "secure", and shows
  * that the host has been a member, so that no option may create a cluster.

@@ -121,6 +121,16 @@ find_conflict(const struct values *v, const struct control_request *q,
 	return h->secure ? KEY_MAX : secure_overridden_key(v);
 }
 
+/* Removing the keys that conflict would cut such an agent off. */
+static bool
+is_secured_manually(const struct values *v, const struct control_request *q,
+    const struct holdings *h)
+{
+	return !h->secure && (h->log || q->knows_server) &&
+	    v_set(v, KEY_ENCRYPT) && v_bool(v, KEY_VERIFY_OUT) &&
+	    v_bool(v, KEY_ACL_ENABLED);
+}
+
 static const char *
 open_cluster_refusal(const struct control_request *q, const struct holdings *h)
 {
@@ -224,6 +234,9 @@ membership_check(const struct config *c, const struct control_request *q,
 	bool reached = false;
 
 	*state = MEMBERSHIP_OTHER;
+	if (!q->force && is_secured_manually(c->values, q, &h))
+		return xstrdup("this agent's cluster has its own gossip key, "
+		    "TLS and ACLs; see docs/guides/manual-security.md");
 	if (key != KEY_MAX) {
 		xasprintf(&error, "%s: %s conflicts with this command; remove "
 		    "it first", str_or(v_where(c->values, key),
