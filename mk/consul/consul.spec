@@ -42,6 +42,7 @@ end
 /usr/lib/cni/consul-cni
 /usr/lib/consul
 /usr/lib/systemd/system/consul.service
+/usr/share/disco
 %license /usr/share/doc/consul
 %doc /usr/share/man/man*/*
 # Consul's package owns these.  rpm would remove them with it unless this one claims them.
