@@ -163,6 +163,15 @@ $(BUILD)/apid/page/%.gz: apid/page/%
 	gzip -9nc $< >$@
 $(BUILD)/apid/page.o: $(patsubst %,$(BUILD)/%.gz,$(wildcard apid/page/*))
 $(BUILD)/apid/page.o: CFLAGS_apid = -Wa,-I$(BUILD)
+# The files that "discoctl manual" prints.  A tree without them builds too.
+MANUAL	 = $(sort $(wildcard docs/*.md docs/guides/*.md docs/reference/*.md \
+	   man/*.[578] monitoring/*))
+$(BUILD)/discoctl/manual.gz: $(MANUAL)
+	@mkdir -p $(@D)
+	$(call say,GZIP,$@)
+	for f in $(MANUAL); do printf '\f%s\n' "$$(basename $$f .md)"; cat $$f; done | gzip -9n >$@
+$(BUILD)/discoctl/cmd/manual.o: $(BUILD)/discoctl/manual.gz
+$(BUILD)/discoctl/cmd/manual.o: CFLAGS_discoctl += -Wa,-I$(BUILD)
 
 # Their hash is in SETUP, so that processes of different tables do not talk to each other.
 TABLES	 = $(addprefix common/privsep/,imsg.def method.def metric.def proc.h) \

@@ -19,7 +19,7 @@
 
 const struct command commands[] = {
 	/* Monitor and diagnose */
-	{ "doctor", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
+	{ "doctor", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Check this node and the servers for problems",
 	  "Prints what needs attention, worst first. Each finding has the "
@@ -28,7 +28,7 @@ const struct command commands[] = {
 	  "failed.",
 	  "discoctl doctor\ndiscoctl doctor -format=json\n",
 	  cmd_doctor },
-	{ "status", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
+	{ "status", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Show the state of this node's daemons",
 	  "Lists the daemons of this node with their process ID, user, state, "
@@ -38,7 +38,7 @@ const struct command commands[] = {
 	  "finds.",
 	  "discoctl status\n",
 	  cmd_status },
-	{ "why", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
+	{ "why", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE | CMD_OWN,
 	  "[options] NAME | SOURCE DESTINATION",
 	  "Explain why a name does or does not resolve",
 	  "Reports whether a service, node or DNS name resolves, and which "
@@ -51,7 +51,7 @@ const struct command commands[] = {
 	  "discoctl why web db\n"
 	  "discoctl why v1.web.service.dc2.consul -watch\n",
 	  cmd_why },
-	{ "history", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
+	{ "history", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Show recent changes in the datacenter",
 	  "Lists changes to members, services, checks, maintenance and the "
@@ -59,7 +59,7 @@ const struct command commands[] = {
 	  "reason and the author.",
 	  "discoctl history -service=web -since=2h\n",
 	  cmd_history },
-	{ "checks", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
+	{ "checks", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options] [CHECK]",
 	  "Show this agent's health checks",
 	  "Lists this agent's checks with their status, the duration and age "
@@ -68,7 +68,7 @@ const struct command commands[] = {
 	  "discoctl checks\n"
 	  "discoctl checks -format=json service:web\n",
 	  cmd_checks },
-	{ "top", TASK_DIAGNOSE, CMD_HTTP,
+	{ "top", TASK_DIAGNOSE, CMD_HTTP | CMD_OWN,
 	  "[options]",
 	  "Show a live view of members, services and daemons",
 	  "Shows the leader, the members, the services, and the CPU and "
@@ -77,7 +77,7 @@ const struct command commands[] = {
 	  "printed once.",
 	  "discoctl top -interval=5s\n",
 	  cmd_top },
-	{ "dns log", TASK_DIAGNOSE, CMD_HTTP,
+	{ "dns log", TASK_DIAGNOSE, CMD_HTTP | CMD_OWN,
 	  "[options] on|off",
 	  "Turn DNS query logging on or off",
 	  "Makes dnsd log the client, name and result of each query. Each "
@@ -135,7 +135,7 @@ const struct command commands[] = {
 	  "ticket, from FILE or standard input. Run it as root.",
 	  "discoctl cluster rename db1\n",
 	  cmd_cluster_rename },
-	{ "secure", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	{ "secure", TASK_SECURE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Turn on encryption and access control",
 	  "Secures a running cluster in five phases, without downtime: keys, "
@@ -146,7 +146,7 @@ const struct command commands[] = {
 	  "discoctl secure\n"
 	  "discoctl secure -to=demand\n",
 	  cmd_secure },
-	{ "ticket", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	{ "ticket", TASK_SECURE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Create, list or revoke join tokens",
 	  "Prints a ticket, which is a join token for a secure cluster. A new "
@@ -157,7 +157,7 @@ const struct command commands[] = {
 	  "discoctl ticket -uses=10 -for=24h -network=10.0.0.0/8\n"
 	  "discoctl ticket -list\n",
 	  cmd_ticket },
-	{ "tls list", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	{ "tls list", TASK_SECURE, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "List the root certificates of the cluster's CA",
 	  "Shows for each root whether it is the active one, when it expires, "
@@ -165,7 +165,7 @@ const struct command commands[] = {
 	  "use the active root yet are listed after the table.",
 	  "discoctl tls list\n",
 	  cmd_tls_list },
-	{ "tls rotate", TASK_SECURE, CMD_HTTP,
+	{ "tls rotate", TASK_SECURE, CMD_HTTP | CMD_OWN,
 	  "[options]",
 	  "Replace the root certificate of the cluster's CA",
 	  "Creates a new root and signs it with the old one, so that no node "
@@ -174,7 +174,7 @@ const struct command commands[] = {
 	  "Requires operator:write.",
 	  "discoctl tls rotate\n",
 	  cmd_tls_rotate },
-	{ "tls join-primary", TASK_SECURE, CMD_HTTP,
+	{ "tls join-primary", TASK_SECURE, CMD_HTTP | CMD_OWN,
 	  "[options]",
 	  "Use the CA of the primary datacenter",
 	  "Replaces the root of a secondary datacenter with an intermediate "
@@ -395,7 +395,7 @@ const struct command commands[] = {
 	  "as root.",
 	  "discoctl services uninstall web\n",
 	  cmd_services_uninstall },
-	{ "services list", TASK_SERVICES, CMD_HTTP | CMD_TABLE,
+	{ "services list", TASK_SERVICES, CMD_HTTP | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "Show this agent's services and where they are defined",
 	  "Lists each service of this agent with the file that defines it, or "
@@ -483,7 +483,7 @@ const struct command commands[] = {
 	  "nothing is written.",
 	  "discoctl kv import @app.json\n",
 	  cmd_kv_import },
-	{ "kv history", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE,
+	{ "kv history", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE | CMD_OWN,
 	  "[options] KEY_OR_PREFIX",
 	  "Show the previous values of a key",
 	  "Lists the versions of a key with their time and author, newest "
@@ -492,7 +492,7 @@ const struct command commands[] = {
 	  "discoctl kv history -index=42 app/config\n"
 	  "discoctl kv history -recurse app/\n",
 	  cmd_kv_history },
-	{ "kv rollback", TASK_KEYS, CMD_HTTP | CMD_DC,
+	{ "kv rollback", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] KEY_OR_PREFIX",
 	  "Restore a previous value of a key",
 	  "Writes the value and flags of a previous version to the key, also "
@@ -503,27 +503,27 @@ const struct command commands[] = {
 	  "discoctl kv rollback -index=42 app/config\n"
 	  "discoctl kv rollback -recurse app/\n",
 	  cmd_kv_rollback },
-	{ "kv purge-history", TASK_KEYS, CMD_HTTP | CMD_DC,
+	{ "kv purge-history", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] KEY_OR_PREFIX",
 	  "Remove the previous values of a key",
 	  "Removes all previous versions of a key, or of all keys with a "
 	  "prefix. The current values do not change.",
 	  "discoctl kv purge-history app/password\n",
 	  cmd_kv_purge_history },
-	{ "kv retention set", TASK_KEYS, CMD_HTTP | CMD_DC,
+	{ "kv retention set", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] PREFIX",
 	  "Enable history for the keys with a prefix",
 	  "Creates or replaces the retention rule for a prefix. The prefix / "
 	  "stands for all keys. The rule with the longest prefix applies.",
 	  "discoctl kv retention set -versions=20 app/\n",
 	  cmd_kv_retention_set },
-	{ "kv retention list", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE,
+	{ "kv retention list", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE | CMD_OWN,
 	  "[options]",
 	  "List the prefixes that have history",
 	  "Lists the retention rules, with their limits and the bytes in use.",
 	  "discoctl kv retention list\n",
 	  cmd_kv_retention_list },
-	{ "kv retention delete", TASK_KEYS, CMD_HTTP | CMD_DC,
+	{ "kv retention delete", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] PREFIX",
 	  "Disable history for the keys with a prefix",
 	  "Deletes a retention rule, and the history of the keys that no "
@@ -673,7 +673,7 @@ const struct command commands[] = {
 	  "Requires operator:write.",
 	  "discoctl operator raft transfer-leader\n",
 	  cmd_transfer_leader },
-	{ "operator raft recover", TASK_SERVERS, CMD_HTTP,
+	{ "operator raft recover", TASK_SERVERS, CMD_HTTP | CMD_OWN,
 	  "[options]",
 	  "Continue with one server after losing quorum",
 	  "Run this on a surviving server when the quorum is permanently "
@@ -685,7 +685,7 @@ const struct command commands[] = {
 	  "discoctl operator raft recover\n"
 	  "discoctl operator raft recover -yes\n",
 	  cmd_recover },
-	{ "operator downgrade", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	{ "operator downgrade", TASK_SERVERS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options]",
 	  "Prepare the servers for an older version of disco",
 	  "Lists what prevents a downgrade of this datacenter, and exits with "
@@ -744,7 +744,7 @@ const struct command commands[] = {
 	  "or on standard input with -.",
 	  "discoctl acl bootstrap\n",
 	  cmd_acl_bootstrap },
-	{ "acl enable-dns", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	{ "acl enable-dns", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options]",
 	  "Allow DNS queries for all nodes and services",
 	  "DNS queries carry no token. This command creates the policy "
@@ -753,7 +753,7 @@ const struct command commands[] = {
 	  "the same permissions. Running it again changes nothing.",
 	  "discoctl acl enable-dns\n",
 	  cmd_acl_enable_dns },
-	{ "acl service-token", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	{ "acl service-token", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] SERVICE",
 	  "Print the token that registers a service",
 	  "Prints the secret of a token that may register the service and "
@@ -763,7 +763,7 @@ const struct command commands[] = {
 	  "service's definition.",
 	  "discoctl acl service-token web\n",
 	  cmd_acl_service_token },
-	{ "acl explain", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	{ "acl explain", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_OWN,
 	  "[options] TOKEN METHOD|PERMISSION [NAME]",
 	  "Explain whether a token has a permission",
 	  "Prints yes or no, and the policy and rule that decide. TOKEN is a "
@@ -1037,6 +1037,15 @@ const struct command commands[] = {
 	  "and zsh are not loaded, or for fish.",
 	  "discoctl completion bash >>~/.bashrc\n",
 	  cmd_completion },
+	{ "manual", TASK_OTHER, 0,
+	  "[PAGE[#SECTION]]",
+	  "Print the manual, the alert rules or the dashboard",
+	  "Prints a page of the manual, or one section of it. Without an "
+	  "argument, it lists the pages. The guides are in Markdown. To read "
+	  "a man page, pipe it to \"man -l -\".",
+	  "discoctl manual troubleshooting\n"
+	  "discoctl manual alerts.yml\n",
+	  cmd_manual },
 	{ "version", TASK_OTHER, CMD_TABLE,
 	  "[options]",
 	  "Show the version",

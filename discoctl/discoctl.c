@@ -17,6 +17,7 @@
 #include "discoctl/entry_point.h"
 #include "discoctl/help.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/progress.h"
 #include "discoctl/proxy/cmd.h"
 
@@ -69,6 +70,7 @@ main(int argc, char **argv)
 	if (strcmp(ctl.prog, "consul") != 0)
 		ctl.prog = "discoctl";
 
+	installation_init(ctl.prog);
 	terminal_guard();
 	if (complete_line(ctl.prog))
 		return 0;

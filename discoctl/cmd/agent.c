@@ -10,6 +10,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
 
 static int
@@ -326,7 +327,7 @@ show_conditions(struct ctl *c)
 	fflush(stdout);
 	conditions_brief(c, &lines);
 	if (lines.n > 0)
-		printf("\n" CONDITIONS_HEADING "\n");
+		installation_printf("\n" CONDITIONS_HEADING "\n");
 	for (i = 0; i < lines.n; i++)
 		printf("  %s\n", lines.item[i]);
 	strs_clear(&lines);

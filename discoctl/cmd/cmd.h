@@ -56,6 +56,7 @@ int cmd_raft_leader(struct ctl *, int, char **);
 int cmd_lock(struct ctl *, int, char **);
 int cmd_maint(struct ctl *, int, char **);
 int cmd_downgrade(struct ctl *, int, char **);
+int cmd_manual(struct ctl *, int, char **);
 int cmd_members(struct ctl *, int, char **);
 int cmd_monitor(struct ctl *, int, char **);
 int cmd_recover(struct ctl *, int, char **);

@@ -17,6 +17,7 @@
 #include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/cmd/lock_proto.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/progress.h"
 
@@ -210,6 +211,33 @@ is_member(const struct secure *s, const char *name)
 
 /* ---- showing ---- */
 
+static bool
+is_set(const struct json *object, const char *key)
+{
+	const struct json *j = json_get(object, key);
+
+	return j != NULL && j->truth;
+}
+
+/* Returns true if the site has set up a gossip key, TLS and ACLs itself. */
+static bool
+is_secured_manually(const struct secure *s)
+{
+	const struct json	*config, *pool;
+	struct answer		 self;
+	bool			 secured;
+
+	if (s->first.order != 0 ||
+	    request(s->ctl, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
+		return false;
+	config = json_get(self.json, "DebugConfig");
+	pool = json_get(json_get(self.json, "Stats"), "serf_lan");
+	secured = strcmp(text_of(pool, "encrypted"), "true") == 0 &&
+	    is_set(config, "VerifyOutgoing") && is_set(config, "ACLsEnabled");
+	answer_free(&self);
+	return secured;
+}
+
 static void
 show(const struct secure *s)
 {
@@ -218,13 +246,15 @@ show(const struct secure *s)
 	unsigned		 step = s->first.step;
 	struct place		 p;
 	size_t			 i;
+	bool			 manual = is_secured_manually(s);
 
 	/* Scripts depend on the JSON keys. */
 	table_row(t, json_wanted(s->ctl) ? "Node\tAs\tStep\tBehind" :
 	    "Node\tType\tPhase\tProblem");
 	while ((m = next_member(s, m, &p)) != NULL)
 		table_row(t, "%s\t%s\t%s\t%s%s%s", text_of(m, "Name"),
-		    p.server ? "server" : "client", steps[p.step].name,
+		    p.server ? "server" : "client",
+		    manual ? "manual" : steps[p.step].name,
 		    behind(s, &p), p.key != NULL ? " " : "",
 		    str_or(p.key, ""));
 	for (i = 0; i < s->lost.n; i++)
@@ -238,11 +268,16 @@ show(const struct secure *s)
 		    "did not report it, and no member is visible\n");
 	if (json_wanted(s->ctl) || !s->known)
 		return;
+	if (manual) {
+		printf("\nThe cluster has its own gossip key, TLS and ACLs, so "
+		    "it needs no phases.\n");
+		return;
+	}
 	printf("\nThe cluster is in phase %u of %u (%s): %s.\n", step,
 	    STEPS_MAX - 1, steps[step].name, steps[step].text);
 	if (step < STEP_CLOSED)
-		printf("Next, run \"discoctl secure -to=%s\": %s.\n",
-		    steps[step + 1].name, steps[step + 1].text);
+		installation_printf("Next, run \"discoctl secure -to=%s\": "
+		    "%s.\n", steps[step + 1].name, steps[step + 1].text);
 }
 
 /* ---- going on ---- */

@@ -12,6 +12,7 @@
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
 
 #define DAY_LEN		10	/* "2036-12-22" */
@@ -134,9 +135,9 @@ cmd_tls_rotate(struct ctl *c, int argc, char **argv)
 	    &ans) == -1)
 		return 1;
 	answer_free(&ans);
-	printf("A new root is active. Nodes renew their certificates "
-	    "automatically;\nrun \"discoctl tls list\" to follow their "
-	    "progress.\n");
+	installation_printf("A new root is active. Nodes renew their "
+	    "certificates automatically;\nrun \"discoctl tls list\" to follow "
+	    "their progress.\n");
 	return 0;
 }
 

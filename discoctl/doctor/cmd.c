@@ -5,6 +5,7 @@
  * caller's token (inquiry.h and refusals.h).
  */
 #include <errno.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #include "common/net/ev.h"
 #include "common/privsep/agent_log.h"
 #include "common/privsep/condition.h"
+#include "common/privsep/failed_start.h"
 #include "discoctl/doctor/agent_log.h"
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/doctor/inquiry.h"
@@ -22,12 +24,33 @@
 #include "discoctl/doctor/refusals.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/host_check.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/socket.h"
 
 /* The exit statuses that monitoring plugins use. */
 enum { EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
 
 /* ---- an agent that does not respond ---- */
+
+/* Returns true if "consul agent" has recorded why it did not start. */
+static bool
+explain_from_record(struct condition_report *r)
+{
+	const struct passwd	*user;
+	struct stat		 st;
+	char			*reason, age[32];
+
+	if (installation_agent() != NULL ||
+	    (reason = failed_start_read(&st)) == NULL)
+		return false;
+	user = getpwuid(st.st_uid);
+	conditions_add(r, CONDITION_START_FAILED, "", "A start by the user %s "
+	    "failed %s ago: %s", user != NULL ? user->pw_name : "without a name",
+	    dur_format((ev_wall_ns() / NS_PER_S - st.st_mtime) * NS_PER_S, age,
+	    sizeof(age)), reason);
+	free(reason);
+	return true;
+}
 
 /* Returns true if the log explains why the agent is not running. */
 static bool
@@ -51,12 +74,22 @@ explain_from_log(struct condition_report *r, const char *log_dir)
 	return log.fate != FATE_UNKNOWN;
 }
 
-/* log_dir is NULL if the agent may be on another host. */
+/* log_dir is NULL if the agent has no log that this command knows of. */
+static bool
+explain_absence(const struct ctl *c, const char *log_dir,
+    struct condition_report *r)
+{
+	if (log_dir != NULL)
+		return explain_from_log(r, log_dir);
+	return target_is_local(&c->target) && installation_is_consul() &&
+	    explain_from_record(r);
+}
+
 static void
 explain_silence(const struct ctl *c, const char *log_dir,
     struct condition_report *r)
 {
-	if (log_dir == NULL || !explain_from_log(r, log_dir))
+	if (!explain_absence(c, log_dir, r))
 		conditions_add(r, CONDITION_AGENT_UNREACHABLE, "",
 		    "A request to %s got no response.",
 		    str_or(c->target.addr, DEFAULT_ADDR));
@@ -136,19 +169,21 @@ check_host(struct ctl *c, const struct json *self, struct condition_report *r)
 
 /* ---- the report ---- */
 
-static void
+/* Returns false if the caller may not read what they need. */
+static bool
 add_own_findings(struct ctl *c, struct condition_report *r)
 {
 	struct answer	self;
 
 	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
-		return;
+		return false;
 	check_host(c, self.json, r);
 	refusals_report(c, r);
 	inquire_intentions(c, r);
 	inquire_primaries(c, self.json, r);
 	condition_report_sort(r);
 	answer_free(&self);
+	return true;
 }
 
 /* Returns false if there is no report.  The reason has then been printed. */
@@ -156,18 +191,27 @@ static bool
 examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 {
 	struct answer	ans;
-	bool		ok;
+	bool		ok, switched = false;
 
 	if (request_any(c, "GET", CONDITIONS_PATH, NULL, NULL, &ans) == -1) {
 		explain_silence(c, log_dir, r);
 		return true;
 	}
+	/* An agent that is cut off from the servers can verify no token. */
+	if (ans.status != 200 && ans.status != 404 &&
+	    (c->target.token == NULL || *c->target.token != '\0') &&
+	    (switched = socket_switch(c))) {
+		answer_free(&ans);
+		(void)request_any(c, "GET", CONDITIONS_PATH, NULL, NULL, &ans);
+	}
 	ok = conditions_decode(&ans, r) == 0;
-	if (ok)
-		add_own_findings(c, r);
+	if (ok && !add_own_findings(c, r) && switched)
+		condition_report_skip(r, "this host's resolver and services",
+		    "Run the command as root, or with a token that has "
+		    "agent:read.");
 	/* Another program, such as Consul, may have taken the agent's port. */
-	if (!ok && ans.status == 404 && log_dir != NULL)
-		ok = explain_from_log(r, log_dir);
+	if (!ok && ans.status == 404)
+		ok = explain_absence(c, log_dir, r);
 	answer_free(&ans);
 	if (ok)
 		return true;
@@ -181,6 +225,18 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 }
 
 /* ---- output ---- */
+
+static void
+translate_report(struct condition_report *r)
+{
+	for (size_t i = 0; i < r->conditions.n; i++) {
+		installation_translate(&r->conditions.item[i].evidence);
+		installation_translate(&r->conditions.item[i].fix);
+		installation_translate(&r->conditions.item[i].page);
+	}
+	for (size_t i = 0; i < r->skipped.n; i++)
+		installation_translate(&r->skipped.item[i].reason);
+}
 
 static void
 print_field(const char *label, const char *text)
@@ -301,11 +357,13 @@ cmd_doctor(struct ctl *c, int argc, char **argv)
 		strs_clear(&ignored);
 		return rc == 0 ? EXIT_HEALTHY : EXIT_UNKNOWN;
 	}
-	if (log_dir == NULL && c->target.addr == NULL)
+	if (log_dir == NULL && c->target.addr == NULL &&
+	    !installation_is_consul())
 		log_dir = DEFAULT_LOG_DIR;
 	rc = EXIT_UNKNOWN;
 	if (examine(c, log_dir, &r)) {
 		drop_ignored(&r.conditions, &ignored);
+		translate_report(&r);
 		print_report(c, &r);
 		rc = exit_status(&r);
 	}

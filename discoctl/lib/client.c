@@ -381,8 +381,8 @@ send_somewhere(struct ctl *c, struct transfer *t, const char *addr,
 		return rc;
 	first = t->out;
 	wb_init(&t->out, data_max());
-	(void)snprintf(url, sizeof(url), "unix://%s",
-	    str_or(t->socket, DEFAULT_SOCKET));
+	(void)snprintf(url, sizeof(url), "%s%s", t->socket != NULL ? "unix://" :
+	    "", t->socket != NULL ? t->socket : socket_default(c));
 	if (send_to(t, &c->target, url, method, path, headers, other) !=
 	    CURLE_OK) {
 		wb_free(&t->out);

@@ -84,7 +84,8 @@ enum {
 	CMD_TABLE = 4,		/* takes -format */
 	CMD_NS = 8,		/* takes -namespace */
 	CMD_EXEC = 16,		/* passes its options to another program */
-	CMD_ONCE = 32		/* only options that are lists can be repeated */
+	CMD_ONCE = 32,		/* only options that are lists can be repeated */
+	CMD_OWN = 64		/* Consul lacks it; see socket.h */
 };
 
 /* The heading under which the help lists a command. */

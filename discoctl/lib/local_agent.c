@@ -15,12 +15,11 @@
 
 #include "common/base/charset.h"
 #include "common/base/util.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/lib/progress.h"
 #include "discoctl/lib/socket.h"
 
-#define API_SOCKET	"disco.sock"
-#define INIT_SCRIPT	"/etc/init.d/disco"
 #define START_LOCK	CONTROL_RUN_DIR "/start.lock"
 #define SECRET_MAX	4096
 #define POLL_MS		250
@@ -144,25 +143,46 @@ runs_elsewhere(const struct local_agent *a)
 	return found && !has_socket(a);
 }
 
+/*
+ * An agent that the user has not named gets tickets, and decides where root
+ * writes files.  Its own user is no administrator of a secure cluster.
+ */
+static bool
+may_change(const struct local_agent *a, const struct consul_agent *found)
+{
+	if (geteuid() != 0)
+		return local_agent_fail(a, "run the command as root");
+	return found->trusted || local_agent_fail(a, "the agent on "
+	    DEFAULT_ADDR " runs as the user with the ID %lu; if that is your "
+	    "agent, add -run-dir=%s", (unsigned long)found->user, a->run_dir);
+}
+
 /* ---- the socket ---- */
 
 bool
 local_agent_open(struct local_agent *a, struct ctl *c, const char *run_dir,
     const char *what)
 {
+	const struct consul_agent *found = installation_agent();
 	struct stat st;
 
+	if (found != NULL && run_dir != NULL &&
+	    strcmp(run_dir, found->run_dir) != 0)
+		found = NULL;
 	*a = (struct local_agent){ .ctl = c, .what = what,
-	    .run_dir = str_or(run_dir, CONTROL_RUN_DIR), .lock = -1,
-	    .listener = -1, .connection = -1 };
+	    .run_dir = found != NULL ? found->run_dir :
+	    str_or(run_dir, CONTROL_RUN_DIR),
+	    .config_dir = found != NULL ? found->config_dir : NULL,
+	    .lock = -1, .listener = -1, .connection = -1 };
 	xasprintf(&a->address, "unix://%s/" API_SOCKET, a->run_dir);
 	c->target.addr = a->address;
+	if (run_dir == NULL && found != NULL &&
+	    strcmp(a->run_dir, CONTROL_RUN_DIR) != 0 && !may_change(a, found))
+		return false;
 	if (run_dir == NULL && runs_elsewhere(a))
 		return local_agent_fail(a, "the agent on " DEFAULT_ADDR " has "
 		    "no socket in " CONTROL_RUN_DIR "; name its directory with "
-		    "-run-dir, or, if it runs as \"consul agent\", add disco { "
-		    "run_dir = \"" CONTROL_RUN_DIR "\" } to its configuration "
-		    "and restart it");
+		    "-run-dir, and run the command as root");
 	(void)mkdir(a->run_dir, 0755);
 	a->lock = open(a->run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (a->lock == -1 || fstat(a->lock, &st) == -1)

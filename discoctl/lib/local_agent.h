@@ -15,6 +15,7 @@ struct local_agent {
 	struct ctl	*ctl;
 	const char	*what;		/* for errors: "joining the cluster" */
 	const char	*run_dir;
+	const char	*config_dir;	/* of "consul agent", or NULL */
 	char		*address;	/* of its API; the target of ctl */
 	uid_t		 owner;		/* of run_dir */
 	int		 lock, listener, connection;
@@ -24,7 +25,8 @@ struct local_agent {
 
 #define LOCAL_AGENT_OPTION(variable)					\
 	{ "run-dir", OPT_STR, variable, "<directory>",			\
-	  "The agent's run directory. Default: " CONTROL_RUN_DIR ".", NULL }
+	  "The agent's run directory. Default: that of the running \"consul "	\
+	  "agent\", or " CONTROL_RUN_DIR ".", NULL }
 
 /*
  * Excludes other such commands, and directs the requests of ctl to the agent's

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/socket.h"
 
 /*
@@ -40,9 +41,22 @@ is_for_agent(const char *path)
 static void
 query_caller(struct ctl *c, const char *addr, struct answer *response)
 {
+	const struct target	given = c->target;
+
 	c->target.addr = addr;
+	c->target.token = c->target.token_file = NULL;
 	(void)request(c, "GET", "/v1/disco/caller", NULL, NULL, response);
-	c->target.addr = NULL;
+	c->target = given;
+}
+
+const char *
+socket_default(const struct ctl *c)
+{
+	const struct consul_agent *agent = NULL;
+
+	if (c->cmd != NULL && (c->cmd->flags & CMD_OWN) != 0)
+		agent = installation_agent();
+	return agent != NULL ? agent->address : "unix://" DEFAULT_SOCKET;
 }
 
 /* The port may belong to Consul, to a second agent or to a tunnel. */
@@ -52,7 +66,7 @@ port_has_instance(struct ctl *c, const char *instance)
 	struct answer	port;
 	bool		same;
 
-	query_caller(c, DEFAULT_ADDR, &port);
+	query_caller(c, str_or(c->target.addr, DEFAULT_ADDR), &port);
 	same = strcmp(text_of(port.json, "Instance"), instance) == 0;
 	answer_free(&port);
 	return same;
@@ -65,9 +79,9 @@ find_use(struct ctl *c)
 	enum socket_use	 use = SOCKET_UNUSED;
 	const char	*scope;
 
-	if (access(DEFAULT_SOCKET, W_OK) == -1)
+	if (access(socket_default(c) + strlen("unix://"), W_OK) == -1)
 		return SOCKET_UNUSED;
-	query_caller(c, "unix://" DEFAULT_SOCKET, &sock);
+	query_caller(c, socket_default(c), &sock);
 	scope = text_of(sock.json, "Administers");
 	if (strcmp(scope, "cluster") == 0)
 		use = SOCKET_FOR_ALL;
@@ -91,8 +105,27 @@ socket_address(struct ctl *c, const char *path)
 		c->socket_use = find_use(c);
 	if (c->socket_use == SOCKET_FOR_ALL ||
 	    (c->socket_use == SOCKET_FOR_AGENT && is_for_agent(path)))
-		return "unix://" DEFAULT_SOCKET;
+		return socket_default(c);
 	return NULL;
+}
+
+bool
+socket_switch(struct ctl *c)
+{
+	struct answer	sock;
+	const char	*instance;
+	bool		 same;
+
+	query_caller(c, socket_default(c), &sock);
+	instance = text_of(sock.json, "Instance");
+	same = *instance != '\0' &&
+	    (c->socket_addr[0] != '\0' || port_has_instance(c, instance));
+	answer_free(&sock);
+	if (same) {
+		c->target.addr = socket_default(c);
+		c->target.token = c->target.token_file = NULL;
+	}
+	return same;
 }
 
 bool

@@ -9,6 +9,9 @@
  * command that has used a response from the port is no administrator if it
  * then falls back to the socket, and a command that began on the socket never
  * moves to the port.
+ *
+ * Only disco's own commands look for the socket of "consul agent".  Consul's
+ * commands do not, so that root's scripts do not become administrators.
  */
 #ifndef DISCOCTL_LIB_SOCKET_H
 #define DISCOCTL_LIB_SOCKET_H
@@ -26,6 +29,13 @@
  * call may query the agent.  It prints nothing.
  */
 const char *socket_address(struct ctl *, const char *path);
+/* Returns the address of this host's socket, whether or not it exists. */
+const char *socket_default(const struct ctl *);
+/*
+ * Sends all further requests to the socket, without a token.  Returns false,
+ * and changes nothing, unless the socket leads to the same agent as before.
+ */
+bool socket_switch(struct ctl *);
 /* Returns true if the agent is on this host, so that it has our loopback. */
 bool target_is_local(const struct target *);
 

@@ -2,9 +2,11 @@
  * The help of one command: synopsis, description, examples and options.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
 
 #define LINE_WIDTH	79
 #define EXAMPLE_INDENT	4
@@ -12,9 +14,10 @@
 
 /* Prints text with every line indented, and breaks long lines at spaces. */
 static void
-print_wrapped(const char *text, int indent, FILE *out)
+print_wrapped(const char *help, int indent, FILE *out)
 {
-	size_t	width = (size_t)(LINE_WIDTH - indent), len, cut;
+	size_t	 width = (size_t)(LINE_WIDTH - indent), len, cut;
+	char	*copy = installation_advice(help), *text = copy;
 
 	while (*text != '\0') {
 		len = strcspn(text, "\n");
@@ -27,13 +30,15 @@ print_wrapped(const char *text, int indent, FILE *out)
 		fprintf(out, "%*s%.*s\n", indent, "", (int)len, text);
 		text += len + (text[len] != '\0');
 	}
+	free(copy);
 }
 
 /* An example is never wrapped, so that it can be copied. */
 static void
-print_examples(const char *text, FILE *out)
+print_examples(const char *examples, FILE *out)
 {
-	size_t	len;
+	size_t	 len;
+	char	*copy = installation_advice(examples), *text = copy;
 
 	fprintf(out, "\nExamples:\n");
 	while (*text != '\0') {
@@ -41,6 +46,7 @@ print_examples(const char *text, FILE *out)
 		fprintf(out, "%*s%.*s\n", EXAMPLE_INDENT, "", (int)len, text);
 		text += len + (text[len] != '\0');
 	}
+	free(copy);
 }
 
 static void

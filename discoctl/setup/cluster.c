@@ -14,6 +14,7 @@
 
 #include "common/base/util.h"
 #include "discoctl/acl/cmd.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/setup/cmd.h"
 #include "discoctl/setup/member.h"
@@ -82,7 +83,7 @@ print_next_steps(const struct local_agent *a, const struct own_node *n,
 		printf("%s is already a server of %s.\n", n->name, restored ?
 		    "a cluster that was restored from this backup" :
 		    "a secure cluster");
-	printf("To add a server, run:\n"
+	installation_printf("To add a server, run:\n"
 	    "    discoctl ticket -server%s | ssh HOST discoctl cluster join\n"
 	    "To add a client, run:\n"
 	    "    discoctl ticket | ssh HOST discoctl cluster join\n", named);

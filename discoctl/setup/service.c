@@ -483,7 +483,7 @@ cmd_services_install(struct ctl *c, int argc, char **argv)
 		status = !(local_agent_open(&in.agent, c, run_dir,
 		    "installing the service") && check_options(&in) &&
 		    service_file_open(&in.file, &in.agent, dir, in.name) &&
-		    check_other_files(&in, str_or(dir, CONFIG_DIR)) &&
+		    check_other_files(&in, service_file_dir(&in.agent, dir)) &&
 		    read_token(&in, token_file) && install(&in));
 		if (status == 0)
 			printf("Installed %s in %s\n", in.name, in.file.path);

@@ -16,6 +16,12 @@
 #define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
 			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
+const char *
+service_file_dir(const struct local_agent *agent, const char *dir)
+{
+	return str_or(dir, str_or(agent->config_dir, CONFIG_DIR));
+}
+
 bool
 service_file_open(struct service_file *f, struct local_agent *agent,
     const char *dir, const char *name)
@@ -28,7 +34,7 @@ service_file_open(struct service_file *f, struct local_agent *agent,
 	if (name[strspn(name, NAME_CHARS)] != '\0')
 		return local_agent_fail(agent, "the name must consist of "
 		    "letters, digits, '-', '_' and '.'");
-	dir = str_or(dir, CONFIG_DIR);
+	dir = service_file_dir(agent, dir);
 	xasprintf(&f->path, "%s/service-%s.json", dir, name);
 	xasprintf(&f->mesh_path, "%s/" MESH_FILE, dir);
 	if ((f->previous = file_read(f->path, CONFIG_FILE_MAX, &len)) != NULL)

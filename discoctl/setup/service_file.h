@@ -12,7 +12,8 @@
 
 #define CONFIG_DIR_OPTION(variable)					\
 	{ "config-dir", OPT_STR, variable, "<directory>",		\
-	  "The agent's configuration directory. Default: " CONFIG_DIR ".", NULL }
+	  "The agent's configuration directory. Default: that of the "	\
+	  "running \"consul agent\", or " CONFIG_DIR ".", NULL }
 
 /* It starts zeroed. */
 struct service_file {
@@ -24,6 +25,9 @@ struct service_file {
 	char			*node;	/* the node's name, URL-escaped */
 	bool			 mesh_created;
 };
+
+/* Returns the directory of the files.  dir is the user's choice, or NULL. */
+const char *service_file_dir(const struct local_agent *, const char *dir);
 
 /* Reads the file, which need not exist.  dir may be NULL. */
 bool service_file_open(struct service_file *, struct local_agent *,

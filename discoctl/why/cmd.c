@@ -16,6 +16,7 @@
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/host_check.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/socket.h"
 #include "discoctl/why/attempt.h"
 #include "discoctl/why/cmd.h"
@@ -719,11 +720,16 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 	if (status != WHY_ANSWERED)
 		conditions_brief(c, &problems);
 	wb_init(&b, 0);
+	for (size_t i = 0; i < w.hints.n; i++)
+		installation_translate(&w.hints.item[i]);
 	if (json_wanted(c))
 		put_json(&b, name, &w, &problems, &past);
 	else {
+		char *heading = installation_advice(CONDITIONS_HEADING);
+
 		put_words(&b, &w);
-		put_section(&b, CONDITIONS_HEADING, &problems);
+		put_section(&b, heading, &problems);
+		free(heading);
 		put_section(&b, "Recent changes:", &past);
 	}
 	strs_clear(&past);
