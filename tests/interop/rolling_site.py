@@ -99,7 +99,8 @@ class Host(Node):
     def fence(self):
         """Returns the content of the file that keeps Consul out, or None."""
         try:
-            with open(self.data + "/mdb") as file:
+            # This program's mount namespace lacks a disk that was mounted again.
+            with open("/proc/%d/root%s/mdb" % (os.getppid(), self.data)) as file:
                 return json.load(file)
         except FileNotFoundError:
             return None
