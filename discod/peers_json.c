@@ -3,6 +3,10 @@
  *
  * A file that was meant for Consul, or for an earlier outage, would split a
  * healthy cluster.  So it must be newer than the log and its last recovery.
+ * A copy of the data directory changes those times, so the first start that
+ * sees a file renames it, whether it is used or not.  That includes a follower,
+ * where a forgotten file would split the cluster after a takeover or a return
+ * to Consul.
  *
  * Other users own both directories.  No file is opened through a symbolic link.
  */
@@ -28,6 +32,11 @@
 #define PEERS		"peers.json"
 #define PEERS_NEW	PEERS ".new"
 #define PEERS_USED	PEERS ".used"
+#define ORIGINAL	"raft/" PEERS
+#define ORIGINAL_USED	ORIGINAL ".used"
+#define ORIGINAL_IGNORED ORIGINAL ".ignored"
+/* This empty file exists while an ignored file still has its name. */
+#define STALE_MARK	PEERS ".stale"
 #define PEERS_MAX	65536	/* bytes */
 #define DIR_FLAGS	(O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
@@ -133,31 +142,89 @@ write_copy(int dir, const char *text, size_t len)
 	return rc;
 }
 
+/* Renames a file in raft/ durably.  Returns 0, or -1 with errno set. */
+static int
+rename_original(const struct parent *p, const char *from, const char *to)
+{
+	char	*path;
+
+	if (renameat(p->data_fd, from, p->data_fd, to) == -1)
+		return -1;
+	xasprintf(&path, "%s/%s", p->cfg.data_dir, to);
+	if (file_sync_dir_of(path) == -1)
+		log_warn("cannot sync the directory of %s", path);
+	free(path);
+	return 0;
+}
+
+/* Gives the file its name back, so that the operator can correct it. */
+static void
+restore_original(const struct parent *p)
+{
+	if (rename_original(p, ORIGINAL_USED, ORIGINAL) == -1)
+		log_warn("%s/" ORIGINAL_USED " was not used, but cannot be "
+		    "renamed to " PEERS, p->cfg.data_dir);
+}
+
+static void
+ignore(struct parent *p, const char *path, const char *why)
+{
+	int	fd;
+
+	if (rename_original(p, ORIGINAL, ORIGINAL_IGNORED) == 0) {
+		log_warnx("%s is ignored, because %s; renamed it to " PEERS
+		    ".ignored, so Consul will not use it either. To recover, "
+		    "write it again and restart the agent", path, why);
+		(void)unlinkat(p->data_fd, STALE_MARK, 0);
+		return;
+	}
+	log_warnx("%s is ignored, because %s; remove it, because it cannot be "
+	    "renamed: %s", path, why, strerror(errno));
+	if ((fd = openat(p->data_fd, STALE_MARK, O_WRONLY | O_CREAT | O_EXCL |
+	    O_CLOEXEC, 0600)) != -1)
+		close(fd);
+	else if (errno != EEXIST)
+		start_fail(p, "cannot create %s/" STALE_MARK ": %s; remove %s",
+		    p->cfg.data_dir, strerror(errno), path);
+}
+
+static void
+use(struct parent *p, const char *path, int dir)
+{
+	char	*text;
+	size_t	 len = 0;
+	int	 error;
+
+	if ((text = read_original(path, &len)) == NULL)
+		start_fail(p, "cannot read %s: %s; it must be a regular file "
+		    "without other links", path, strerror(errno));
+	if (rename_original(p, ORIGINAL, ORIGINAL_USED) == -1)
+		start_fail(p, "cannot rename %s: %s; the agent's user must own "
+		    "its directory", path, strerror(errno));
+	if (write_copy(dir, text, len) == -1) {
+		error = errno;
+		restore_original(p);
+		start_fail(p, "cannot copy %s to catalog/raft: %s", path,
+		    strerror(error));
+	}
+	free(text);
+	p->peers_offered = true;
+	log_warnx("copied %s to catalog/raft for a recovery, and renamed it to "
+	    PEERS_USED, path);
+}
+
 static void
 offer(struct parent *p, const char *path, const struct stat *file)
 {
 	const char	*why;
-	char		*text;
-	size_t		 len = 0;
 	int		 dir;
 
 	if ((dir = open_log_dir(p)) == -1)
 		start_fail(p, "cannot use %s: %s", path, strerror(errno));
 	if ((why = check_age(file, dir)) != NULL)
-		log_warnx("%s is ignored, because %s; remove it, or write it "
-		    "again and restart the agent to recover", path, why);
-	else {
-		if ((text = read_original(path, &len)) == NULL)
-			start_fail(p, "cannot read %s: %s; it must be a "
-			    "regular file without other links", path,
-			    strerror(errno));
-		if (write_copy(dir, text, len) == -1)
-			start_fail(p, "cannot copy %s to catalog/raft: %s",
-			    path, strerror(errno));
-		free(text);
-		p->peers_offered = true;
-		log_warnx("copied %s to catalog/raft for a recovery", path);
-	}
+		ignore(p, path, why);
+	else
+		use(p, path, dir);
 	close(dir);
 }
 
@@ -167,36 +234,27 @@ peers_json_offer(struct parent *p)
 	struct stat	 file;
 	char		*path;
 
-	if (p->cfg.data_dir == NULL)
+	if (p->cfg.data_dir == NULL || p->cfg.agent.dev)
 		return;
-	xasprintf(&path, "%s/raft/" PEERS, p->cfg.data_dir);
+	xasprintf(&path, "%s/" ORIGINAL, p->cfg.data_dir);
 	if (lstat(path, &file) == -1) {
 		if (errno == EACCES)
 			log_warn("cannot look for %s", path);
+		else if (errno == ENOENT)
+			(void)unlinkat(p->data_fd, STALE_MARK, 0);
 	} else if (p->standby)
-		log_warnx("%s is ignored, because this server follows Consul "
-		    "and has no Raft log of its own", path);
+		ignore(p, path, "this server follows Consul and has no Raft "
+		    "log of its own");
 	else if (!p->cfg.agent.server)
-		log_warnx("%s is ignored, because this agent is not a server",
-		    path);
+		ignore(p, path, "this agent is not a server");
 	else if (!standby_has_log(p))
-		log_warnx("%s is ignored, because it was there before disco's "
-		    "Raft log began", path);
+		ignore(p, path, "it was there before disco's Raft log began");
+	else if (faccessat(p->data_fd, STALE_MARK, F_OK, 0) == 0)
+		ignore(p, path, "an earlier start ignored a file of that name "
+		    "and could not rename it");
 	else
 		offer(p, path, &file);
 	free(path);
-}
-
-static void
-rename_original(const struct parent *p)
-{
-	if (renameat(p->data_fd, "raft/" PEERS, p->data_fd,
-	    "raft/" PEERS_USED) == -1)
-		log_warn("%s/raft/" PEERS " will not be used again, but it "
-		    "cannot be renamed", p->cfg.data_dir);
-	else
-		log_info("renamed %s/raft/" PEERS " to " PEERS_USED,
-		    p->cfg.data_dir);
 }
 
 void
@@ -207,7 +265,7 @@ peers_json_finish(struct parent *p)
 	if (!p->peers_offered || (dir = open_log_dir(p)) == -1)
 		return;
 	p->peers_offered = false;
-	if (unlinkat(dir, PEERS, 0) == -1 && errno == ENOENT)
-		rename_original(p);
+	if (unlinkat(dir, PEERS, 0) == 0)
+		restore_original(p);
 	close(dir);
 }

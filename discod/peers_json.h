@@ -8,14 +8,15 @@
 #include "discod/parent.h"
 
 /*
- * Copies the file for catalogd, or logs why it is ignored.  Call it before
- * catalogd starts.  It exits through start_fail() if the copy fails.
+ * Copies the file for catalogd or logs why it is ignored, and renames it.  Call
+ * it before catalogd starts.  It exits through start_fail() if a file that it
+ * would use cannot be renamed or copied.
  */
 void peers_json_offer(struct parent *);
 
 /*
- * Renames the operator's file if catalogd has used the copy, and otherwise
- * removes the copy.  Call it when catalogd is ready, or the start has failed.
+ * Removes the copy and restores the file's name, unless catalogd has used the
+ * copy.  Call it when catalogd is ready, or the start has failed.
  */
 void peers_json_finish(struct parent *);
 
