@@ -14,6 +14,7 @@
 #include <linux/seccomp.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -44,11 +45,23 @@ try_seccomp(void)
 	    SECCOMP_FILTER_FLAG_TSYNC, &program);
 }
 
+/* A filter of the host may forbid any one of the three calls. */
 static long
 try_landlock(void)
 {
-	return syscall(SYS_landlock_create_ruleset, NULL, 0,
-	    LANDLOCK_CREATE_RULESET_VERSION);
+	struct landlock_ruleset_attr		handled = {
+		.handled_access_fs = LANDLOCK_ACCESS_FS_READ_FILE };
+	struct landlock_path_beneath_attr	rule = {
+		.allowed_access = LANDLOCK_ACCESS_FS_READ_FILE,
+		.parent_fd = open("/", O_PATH | O_CLOEXEC) };
+	long					fd;
+
+	(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	if ((fd = syscall(SYS_landlock_create_ruleset, &handled,
+	    sizeof(handled), 0)) == -1 || syscall(SYS_landlock_add_rule, fd,
+	    LANDLOCK_RULE_PATH_BENEATH, &rule, 0) == -1)
+		return -1;
+	return syscall(SYS_landlock_restrict_self, fd, 0);
 }
 
 static long
