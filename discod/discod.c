@@ -196,6 +196,12 @@ log_start(struct parent *p)
 		log_warnx("not running as root: all daemons run as uid %lu, "
 		    "without separate users and without chroot", (unsigned
 		    long)geteuid());
+	if (!p->as_root && p->cfg.catalog.script_checks_http &&
+	    !p->cfg.confine_scripts)
+		log_warnx("enable_script_checks: a script from the API can "
+		    "take over unconfined handlers and checks, because they "
+		    "run as the same user; use enable_local_script_checks "
+		    "instead, or set confine_scripts to true");
 	sandbox_probe_report(p);
 	dirs_log_owners(p);
 	for (i = 0; i < p->nbound; i++)

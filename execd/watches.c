@@ -86,9 +86,13 @@ flush_line(struct watch_run *w)
 		log_debug("watch %s" LOG_OUTPUT "%s", w->title, w->line);
 	if (!w->all->unconfined && !w->hinted &&
 	    err_is_handler_failure(w->line)) {
-		log_warnx("watch %s: the handler is confined; if it needs sudo "
-		    "or the permissions and environment of the agent's user, "
-		    "set confine_scripts to false", w->title);
+		log_warnx("watch %s: the handler is confined, which may or may "
+		    "not be why it failed; if it needs sudo or the permissions "
+		    "and environment of the agent's user, set confine_scripts "
+		    "to false%s", w->title,
+		    str_empty(child_setup(w->all->daemon)->user) ? "" :
+		    ", but then all commands of the configuration files run "
+		    "as root");
 		w->hinted = true;
 	}
 	w->len = 0;
