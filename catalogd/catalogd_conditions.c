@@ -26,6 +26,7 @@
 
 #define UNSYNCED_MS	15000	/* an election or a restart is over by then */
 #define UNANSWERED_MIN	10
+#define FLAPPING_MIN	15	/* minutes for AGENT_PAST_MAX changes */
 
 static void
 check_leader(struct catalogd *c)
@@ -133,6 +134,26 @@ check_maintenance(const struct catalogd *c)
 			    str_or(k->chk.notes, ""));
 }
 
+static void
+check_flapping(const struct catalogd *c, const struct local_check *k)
+{
+	const struct check_past	*p = k->past;
+	size_t			 bad;
+
+	if (p == NULL || p->n < AGENT_PAST_MAX ||
+	    ev_now(c->ev) - p->change[0].at_ms > FLAPPING_MIN * 60000)
+		return;
+	bad = p->n - 1;
+	if (strcmp(p->change[bad].status, HEALTH_PASSING) == 0)
+		bad--;
+	condition_set(CONDITION_CHECK_FLAPPING, str_or(k->chk.check_id, ""),
+	    "It has changed the status of %s at least %d times in %d minutes. "
+	    "It was last %s with the output: %.200s",
+	    str_empty(k->chk.service_name) ? "this node" : k->chk.service_name,
+	    AGENT_PAST_MAX, FLAPPING_MIN, p->change[bad].status,
+	    str_empty(p->change[bad].output) ? "none" : p->change[bad].output);
+}
+
 /* Maintenance and sidecars have their own conditions. */
 static void
 check_health(const struct catalogd *c)
@@ -143,6 +164,7 @@ check_health(const struct catalogd *c)
 
 	RB_FOREACH(k, local_checks, &c->agent->checks) {
 		id = str_or(k->chk.check_id, "");
+		check_flapping(c, k);
 		if (!agent_check_failing(k) ||
 		    strcmp(id, NODE_MAINTENANCE) == 0 ||
 		    strstr(id, SERVICE_MAINTENANCE) == id)
