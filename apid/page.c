@@ -9,6 +9,7 @@
 
 #include "apid/http/reply.h"
 #include "apid/page.h"
+#include "apid/page_link.h"
 #include "common/base/util.h"
 
 /*
@@ -92,7 +93,7 @@ static void
 redirect_to_view(struct request *r, const char *name)
 {
 	struct wbuf	 w;
-	char		*page;
+	char		*page, *view;
 
 	wb_init(&w, 0);
 	wb_str(&w, is_navigation(r) ? "./" : r->apid->http.ui_path);
@@ -100,7 +101,9 @@ redirect_to_view(struct request *r, const char *name)
 		if (*s == '/')
 			wb_str(&w, "../");
 	page = wb_detach_str(&w);
-	add_header(r, "Location", "%s#%s", page, str_or(strchr(name, '/'), "/"));
+	view = page_link_view(name, str_or(r->apid->agent.datacenter, ""));
+	add_header(r, "Location", "%s#%s", page, view);
+	free(view);
 	free(page);
 	reply_empty(r, 302);
 }
