@@ -16,6 +16,7 @@ import { emptyState, facts, filteredList, heading, loading, notice, select } fro
 const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
 const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
+const TAGS_LENGTH = 36;		/* characters that fit in a row of the services list */
 const MB = 1048576;
 const ANY_SERVER = { stale: "" };
 
@@ -47,6 +48,18 @@ function summary(s) {
 /* The service's part in the mesh, or "". */
 const meshRole = s => s.sidecar ? "with sidecar" : s.Kind === "connect-proxy" ? "proxy" : "";
 
+/* The service's own page has all tags. */
+function tagLine(all) {
+	let n = 1;
+
+	while (n < all.length && all.slice(0, n + 1).join("   ").length <= TAGS_LENGTH)
+		n++;
+	const more = all.slice(n);
+
+	return all.length === 0 ? [] : el("div", { class: "tagline" }, tags(all.slice(0, n)),
+		more.length > 0 ? el("span", { class: "dim", title: more.join("\n") }, "+" + more.length) : null);
+}
+
 export function services(v) {
 	if (v.rest.length > 0)
 		return service(v, v.rest.join("/"));
@@ -73,7 +86,7 @@ export function services(v) {
 			{ name: "Health", cell: summary },
 			DAY,
 			{ name: "Instances", n: true, cell: s => s.InstanceCount },
-			{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
+			{ name: "Tags", wide: true, cell: s => tagLine(s.Tags ?? []) },
 		],
 	}, { where: path("internal", "ui", "services"), rows }));
 }
