@@ -52,13 +52,27 @@ reloaded(struct request *r, const uint8_t *body, size_t len)
 	reply_empty(r, 200);
 }
 
+static void
+reload_as(struct request *r, const char *accessor)
+{
+	struct reload_request	q = { 0 };
+
+	if (str_empty(accessor))
+		str_set(&q.by, r->asker.user);
+	else
+		xasprintf(&q.by, "token %s", accessor);
+	ask_discod_with(r, "Parent.Reload", &reload_request_schema, &q,
+	    reloaded);
+	free(q.by);
+}
+
 void
 ep_agent_reload(struct request *r)
 {
-	const struct reload_request	q = { .by = r->asker.user };
-
-	ask_discod_with(r, "Parent.Reload", &reload_request_schema, &q,
-	    reloaded);
+	if (r->asker.user == NULL && r->asker.token != NULL)
+		rights_identify(r, reload_as);
+	else
+		reload_as(r, NULL);
 }
 
 static void
