@@ -95,6 +95,8 @@ static const struct route routes[] = {
 	{ "/v1/disco/untold", M_GET | R_ALIASED, JUDGED, ep_disco_untold,
 	    "/v1/disco/unsynced" },
 	{ "/v1/disco/history", M_GET | R_READ, JUDGED, ep_disco_history, NULL },
+	{ "/v1/disco/writers", M_GET | R_UPGRADE | R_EXPLAIN, JUDGED,
+	    ep_disco_writers, NULL },
 	{ "/v1/disco/virtual-addresses", M_GET | R_READ | R_SIDECAR, JUDGED,
 	    ep_disco_virtual, NULL },
 	{ "/v1/disco/virtual-calls/", M_GET, JUDGED, ep_disco_calls, NULL },
@@ -136,6 +138,8 @@ static const struct route routes[] = {
 	{ PATH_KV, M_GET | M_PUT | M_DELETE, JUDGED, ep_kv, NULL },
 	{ "/v1/disco/kv/expiring/", M_PUT | R_ALIASED | R_UPGRADE | R_EXPLAIN,
 	    JUDGED, ep_kv_ttl, PATH_KV },
+	{ "/v1/disco/kv/age/", M_GET | R_ALIASED | R_UPGRADE | R_EXPLAIN,
+	    JUDGED, ep_key_age, PATH_KV },
 	{ "/v1/disco/kv/history/", M_GET | M_DELETE | R_ALIASED | R_LOGGED |
 	    R_UPGRADE | R_EXPLAIN, JUDGED, ep_key_history, PATH_KV },
 	{ "/v1/disco/kv/rollback/", M_GET | M_PUT | R_ALIASED | R_UPGRADE |

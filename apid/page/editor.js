@@ -8,6 +8,7 @@ import { chosen, here, path, send, watch } from "./api.js";
 import { actionDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
 import { count, el, put } from "./dom.js";
+import { lockPanel } from "./lock.js";
 import { requireToken } from "./token.js";
 import { bytesOf, decodeValue, encodeValue } from "./value.js";
 import { button, code, facts, field, loading, notice, textarea } from "./widgets.js";
@@ -78,6 +79,7 @@ export function keyEditor(v, key) {
 	const id = () => (dc === here.datacenter ? "" : dc) + "\n" + key;
 	const area = textarea("value"), valueField = field("Value", area, " ");
 	const about = el("div", {}, loading()), conflict = el("div", { id: "conflict" }), result = el("div", { role: "status" });
+	const lock = el("div", { id: "lock" }), showLock = lockPanel(v, key, lock);
 	const save = el("button", { class: "primary" }, "Save");
 	const discard = button("Discard changes", reset), remove = button("Delete", confirmDelete, "danger");
 	const form = el("form", { hidden: true, onsubmit }, valueField, el("div", { class: "buttons" }, save, discard, remove));
@@ -114,6 +116,7 @@ export function keyEditor(v, key) {
 		remove.hidden = stored === null;
 		put(valueField.querySelector(".hint"), HINTS[edit.original.format]);
 		put(about, describe(key, stored));
+		showLock(stored?.Session);
 		drawConflict();
 	}
 
@@ -233,6 +236,6 @@ export function keyEditor(v, key) {
 		discard.disabled = false;
 		drawConflict();
 	});
-	v.main.append(about, form, result, conflict);
+	v.main.append(about, lock, form, result, conflict);
 	const refresh = watch(where, onChange, v);
 }

@@ -15,6 +15,8 @@ const POLL_MS = 3000;
 const FAILED = 4;		/* a member's status */
 const HOUR_MS = 3600000;
 const MINUTE_MS = 60000;
+const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
+const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
 const FAILING_MAX = 100000;	/* services whose instances are counted */
 
 /* What explains others comes first: a dead node's checks say nothing. */
@@ -132,7 +134,7 @@ export async function now(v) {
 	const top = heading({ title: "Overview" }), title = top.querySelector("h1"), placeholder = loading();
 	const wrong = el("div", {}), tiles = el("div", { class: "totals" }), findings = el("section", {});
 	const broken = el("section", { hidden: true }), behind = el("section", { hidden: true });
-	const past = el("section", { hidden: true });
+	const past = el("section", { hidden: true }), busy = el("section", { hidden: true });
 	const failing = list([
 		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
 		{ name: "Status", cell: p => state(p.status, p.text) },
@@ -144,7 +146,7 @@ export async function now(v) {
 
 	behind.append(el("h2", {}, "Critical and warning checks"), outputs.element);
 	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
-	v.main.append(top, wrong, placeholder, tiles, findings, broken, behind, past);
+	v.main.append(top, wrong, placeholder, tiles, findings, broken, behind, busy, past);
 
 	function draw() {
 		const led = leader !== "";
@@ -191,19 +193,46 @@ export async function now(v) {
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });
 	showConditions(v, findings);
+	writers(v, busy);
 	hour(v, past, draw);
+}
+
+/* A quiet cluster has no such section. */
+function writers(v, at) {
+	const rows = list([
+		{ name: "Writer", wide: true, cell: w => w.ByDetail || w.By || "no token" },
+		{ name: "Request", cell: w => w.Method },
+		{ name: "Prefix", cell: w => w.PrefixHidden ? el("span", { class: "dim" }, "hidden") :
+			w.Prefix ? el("a", { href: hash("kv", w.Prefix) }, w.Prefix) : "" },
+		{ name: "Writes", n: true, cell: w => w.Writes },
+		{ name: "Size", n: true, cell: w => (w.Bytes / 1e6).toFixed(1) + " MB" },
+	], w => w.rank, v.signal);
+
+	at.append(el("h2", {}, "Busiest writers"), rows.element);
+	follow(path("disco", "writers"), all => {
+		const some = all.filter(w => w.Writes >= BUSY_WRITES || w.Bytes >= BUSY_BYTES).slice(0, WRITERS_SHOWN);
+
+		at.hidden = some.length === 0;
+		rows.set("In the last 10 minutes", some.map((w, rank) => ({ ...w, rank: String(rank) })));
+	}, { signal: v.signal, every: WRITERS_MS, aside: true });
+}
+
+function subject(r) {
+	if (r.Name)
+		return [r.Kind, " ", r.Name, r.Kind === "intention" ? " → " + r.Service : ""];
+	return [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
+		r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
+		r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""];
 }
 
 /* What happened of late; fn(): since when is known better now. */
 function hour(v, at, fn) {
 	const rows = list([
 		{ name: "Time", cell: r => time(r.Time) },
-		{ name: "Subject", cell: r => [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
-			r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
-			r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""] },
+		{ name: "Subject", cell: subject },
 		{ name: "Change", cell: r => change(r.From, r.To) },
-		{ name: "Reason", wide: true, cell: r => [r.Why, r.By ? " by " + r.By : ""] },
-	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID].join("/"), v.signal);
+		{ name: "Reason", wide: true, cell: r => [r.Why, r.By ? el("p", { class: "dim" }, "by " + (r.ByDetail || r.By)) : ""] },
+	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name].join("/"), v.signal);
 
 	const clock = setInterval(draw, MINUTE_MS);
 	let all = [];

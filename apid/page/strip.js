@@ -31,7 +31,7 @@ function sort(rows) {
 				of.get(k).push(r);
 			else
 				of.set(k, [r]);
-	return { of, days: new Map(), since: reach(rows, here.judged) };
+	return { of, days: new Map(), since: reach(rows.filter(r => !r.Name), here.judged) };
 }
 
 /* fn(): strips are to be drawn anew. */

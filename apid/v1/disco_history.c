@@ -1,5 +1,5 @@
 /*
- * /v1/disco/history: what happened in the datacenter.
+ * /v1/disco/history, writers and kv/age: what happened in the datacenter.
  */
 
 #include "apid/http/reply.h"
@@ -9,6 +9,8 @@
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/types/activity.h"
+#include "common/types/kv_session.h"
 
 static void
 history_list(struct request *r, const uint8_t *body, size_t len)
@@ -38,5 +40,38 @@ ep_disco_history(struct request *r)
 	ask_catalogd(r, "Disco.History", &history_request_schema, &q,
 	    history_list);
 	schema_clear(&history_request_schema, &q);
+	read_options_clear(&o);
+}
+
+static void
+on_writers(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_rows(r, &writer_list_schema, body, len);
+}
+
+void
+ep_disco_writers(struct request *r)
+{
+	ask_dc(r, "Disco.Writers", on_writers);
+}
+
+static void
+on_key_age(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_struct(r, &key_age_schema, body, len);
+}
+
+void
+ep_key_age(struct request *r)
+{
+	struct key_request	q = { 0 };
+	struct read_options	o;
+
+	if (!require_name(r, "key name") || read_options_at_once(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.key, r->tail);
+	ask_catalogd(r, "Disco.KeyAge", &key_request_schema, &q, on_key_age);
+	schema_clear(&key_request_schema, &q);
 	read_options_clear(&o);
 }

@@ -26,6 +26,7 @@
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/history_log.h"
+#include "catalogd/server/core/index_time.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
@@ -33,6 +34,7 @@
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/core/writers.h"
 #include "catalogd/server/methods.h"
 #include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
@@ -100,6 +102,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	subscriptions_watch(srv, &ch);
 	store_apply(srv->store, index, entry, len, &a, &ch);
 	level_applied(srv, entry, len);
+	index_time_applied(srv, index);
 	subscriptions_applied(srv, index);
 	for (i = 0; i < ch.n; i++) {
 		watch_wake(srv, &ch.item[i], call_wake);
@@ -471,6 +474,8 @@ server_free(struct server *srv)
 	snapshot_free(srv);
 	coordinate_free(srv);
 	told_free(srv);
+	writers_free(srv);
+	index_time_free(srv);
 	results_free(srv);
 	share_free(srv);
 	room_free(srv);

@@ -494,6 +494,14 @@ uint64_t store_ca_index(const struct store *);		/* of the roots */
 #define HISTORY_KEYRING		"keyring"	/* what was done with a key */
 #define HISTORY_SECURITY	"security"	/* the security phase */
 #define HISTORY_CA		"CA"		/* Connect's */
+/* Changes of rules.  These rows have a name, and versions before 0.8 lack them. */
+#define HISTORY_TOKEN		"token"
+#define HISTORY_POLICY		"policy"
+#define HISTORY_ROLE		"role"
+#define HISTORY_BINDING_RULE	"binding-rule"
+#define HISTORY_AUTH_METHOD	"auth-method"
+#define HISTORY_INTENTION	"intention"	/* the name is its source */
+#define HISTORY_ENTRY		"config-entry"	/* the name is "KIND/NAME" */
 
 void store_entry_history(struct wbuf *, const struct history_note *);
 /* How long rows are kept, in ns; 0: there are none, and none are made. */
@@ -506,6 +514,8 @@ void store_each_history(const struct store *, store_history_fn *, void *arg);
 /* The same of rows with a greater index. */
 void store_each_history_after(const struct store *, uint64_t index,
     store_history_fn *, void *arg);
+/* Returns a token's borrowed description, even after its deletion, or NULL. */
+const char *store_token_description(const struct store *, const char *accessor);
 /* A record behind those of store_dump(), for our own servers alone: Consul would
  * refuse an archive with it. */
 void store_dump_history(const struct store *, struct wbuf *);

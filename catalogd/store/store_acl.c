@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/store_rule_history.h"
 #include "common/acl/acl.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
@@ -358,5 +359,6 @@ apply_acl(struct store *s, uint64_t index, enum store_entry type,
 	}
 	answer(s, type, &a->body);
 	acl_describe_steps(s, ch);
+	rule_history_acl(s, index, ch);
 	acl_commit(s, index, ch);
 }

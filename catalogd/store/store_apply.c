@@ -6,6 +6,7 @@
 #include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_lease.h"
+#include "catalogd/store/store_rule_history.h"
 #include "catalogd/store/store_security.h"
 #include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
@@ -154,14 +155,21 @@ store_apply(struct store *s, uint64_t index, const uint8_t *entry, size_t len,
     struct store_answer *a, struct changes *ch)
 {
 	const char	*why = "empty";
+	struct cause	 cause = { 0 };
 
 	memset(a, 0, sizeof(*a));
 	if (index <= s->applied)
 		return;
 	s->applied = index;
+	if (len > 0 && store_is_rule_entry(entry[0])) {
+		rule_history_cause(entry[0], entry + 1, len - 1, &cause);
+		history_begin(s, &cause);
+	}
 	if (len > 0)
 		why = apply_entry(s, index, entry[0], entry + 1, len - 1, a,
 		    ch);
+	history_end(s);
+	schema_clear(&cause_schema, &cause);
 	session_checks_fail(s, index, ch);
 	if (why != NULL) {
 		xasprintf(&a->error, "invalid log entry: %s", why);

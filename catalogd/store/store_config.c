@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_rule_history.h"
 #include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
@@ -210,6 +211,8 @@ config_change(struct store *s, uint64_t index, enum config_verb verb,
 		config_touch(s, index, &row->e, ch);
 	if (row != NULL && config_is(&row->e, KIND_RESOLVER))
 		(void)virtual_assign(s, index, row->e.name, ch);
+	rule_history_config(s, index, old != NULL ? &old->e : NULL,
+	    row != NULL ? &row->e : NULL, ch);
 	row_free(old);
 	return NULL;
 }

@@ -22,7 +22,8 @@
 #define THING_ROWS	16	/* eight times down and up again */
 #define CLASS_ROWS	8192	/* some 2 MB, for names are mostly short: */
 #define CLASS_BYTES	(4u << 20)
-#define ROW_BYTES	72	/* counted besides its texts, by all versions */
+/* Counted besides the texts.  Versions before 0.8 count 72, and one text less. */
+#define ROW_BYTES	71
 #define TEXT_MAX_LEN	200	/* bytes of an output's first line, a reason */
 
 /* The texts of a row, which stand behind it one after the other. */
@@ -33,7 +34,8 @@ static const size_t texts[] = {
 	offsetof(struct history_row, service_id),
 	offsetof(struct history_row, check_id),
 	offsetof(struct history_row, from), offsetof(struct history_row, to),
-	offsetof(struct history_row, why), offsetof(struct history_row, by)
+	offsetof(struct history_row, why), offsetof(struct history_row, by),
+	offsetof(struct history_row, name)
 };
 
 struct past_row {
@@ -54,6 +56,7 @@ struct past_thing {
 	struct past_rows	 rows;
 	size_t			 n;
 	char			*kind, *node, *id;
+	bool			 is_rule;
 };
 
 static int
@@ -86,8 +89,8 @@ history_init(struct history *h)
 {
 	memset(h, 0, sizeof(*h));
 	RB_INIT(&h->things);
-	TAILQ_INIT(&h->class[PAST_CHECKS].rows);
-	TAILQ_INIT(&h->class[PAST_REST].rows);
+	for (size_t i = 0; i < NELEM(h->class); i++)
+		TAILQ_INIT(&h->class[i].rows);
 }
 
 /* ---- rows ---- */
@@ -116,7 +119,8 @@ row_show(const struct past_row *p, struct history_row *r)
 static const char *
 row_owner(const struct history_row *r, struct owner_name *o)
 {
-	if (!str_empty(r->service_id))
+	if (!str_empty(r->service_id) ||
+	    (!str_empty(r->name) && !str_empty(r->service)))
 		return owner_of_service(o, r->service);
 	if (str_empty(r->node) || strcmp(r->kind, HISTORY_LEADER) == 0)
 		return r->kind;
@@ -156,6 +160,8 @@ row_new(struct history_row *r)
 static struct past_class *
 class_of(struct history *h, const struct past_thing *t)
 {
+	if (t->is_rule)
+		return &h->class[PAST_RULES];
 	return &h->class[strcmp(t->kind, HISTORY_CHECK) == 0 ? PAST_CHECKS :
 	    PAST_REST];
 }
@@ -170,9 +176,14 @@ thing_get(struct history *h, const struct history_row *r)
 	    (char *)(uintptr_t)"" : r->node;
 	want.id = !str_empty(r->check_id) ? r->check_id :
 	    str_empty(r->service_id) ? (char *)(uintptr_t)"" : r->service_id;
+	if (!str_empty(r->name)) {
+		want.node = (char *)(uintptr_t)str_or(r->service, "");
+		want.id = r->name;
+	}
 	if ((t = RB_FIND(past_things, &h->things, &want)) != NULL)
 		return t;
 	t = xcalloc(1, sizeof(*t));
+	t->is_rule = !str_empty(r->name);
 	t->kind = xstrdup(want.kind);
 	t->node = xstrdup(want.node);
 	t->id = xstrdup(want.id);
@@ -548,23 +559,42 @@ void
 store_each_history_after(const struct store *s, uint64_t index,
     store_history_fn *fn, void *arg)
 {
-	const struct past_row	*a, *b, *next;
+	const struct past_row	*next[NELEM(s->history.class)];
 	struct history_row	 r;
+	size_t			 i, oldest;
 
-	a = first_after(&s->history.class[PAST_CHECKS], index);
-	b = first_after(&s->history.class[PAST_REST], index);
-	while ((a != NULL || b != NULL) && store_visit(s)) {
-		if (b == NULL || (a != NULL && a->order < b->order)) {
-			next = a;
-			a = TAILQ_NEXT(a, entry);
-		} else {
-			next = b;
-			b = TAILQ_NEXT(b, entry);
-		}
-		row_show(next, &r);
+	for (i = 0; i < NELEM(next); i++)
+		next[i] = first_after(&s->history.class[i], index);
+	for (;;) {
+		for (oldest = 0, i = 1; i < NELEM(next); i++)
+			if (next[i] != NULL && (next[oldest] == NULL ||
+			    next[i]->order < next[oldest]->order))
+				oldest = i;
+		if (next[oldest] == NULL || !store_visit(s))
+			return;
+		row_show(next[oldest], &r);
+		next[oldest] = TAILQ_NEXT(next[oldest], entry);
 		if (!fn(&r, arg))
 			return;
 	}
+}
+
+const char *
+store_token_description(const struct store *s, const char *accessor)
+{
+	const struct acl_token	*token = store_acl_accessor(s, accessor);
+	struct past_thing	*t, want = { .kind = TEXT(HISTORY_TOKEN),
+				    .node = TEXT(""), .id = TEXT(accessor) };
+	struct history_row	 last;
+
+	if (token != NULL)
+		return token->description;
+	t = RB_FIND(past_things, (struct past_things *)(uintptr_t)
+	    &s->history.things, &want);
+	if (t == NULL)
+		return NULL;
+	row_show(TAILQ_LAST(&t->rows, past_rows), &last);
+	return last.why;
 }
 
 void
@@ -582,17 +612,28 @@ collect(const struct history_row *r, void *arg)
 	return true;
 }
 
+static bool
+collect_by_class(const struct history_row *r, void *arg)
+{
+	struct log_note	*n = arg;
+
+	*(struct history_row *)(str_empty(r->name) ? VEC_ADD(&n->rows) :
+	    VEC_ADD(&n->rule_rows)) = *r;
+	return true;
+}
+
 void
 store_dump_history(const struct store *s, struct wbuf *w)
 {
-	struct history_note	 n = { .keep = s->history.keep };
+	struct log_note	 n = { .keep = s->history.keep };
 
 	if (n.keep == 0)
 		return;
-	store_each_history(s, collect, &n);
+	store_each_history(s, collect_by_class, &n);
 	wb_u8(w, REC_NOTE);
-	schema_encode_lean(&history_note_schema, &n, w);
+	schema_encode_lean(&log_note_schema, &n, w);
 	free(n.rows.item);
+	free(n.rule_rows.item);
 }
 
 void

@@ -235,9 +235,10 @@ struct history {
 		struct past_owned	 owned;
 		struct budget		*use;	/* NULL without rows */
 		size_t			 n, bytes;
-	} class[2];
+	} class[3];
 #define PAST_CHECKS	0
 #define PAST_REST	1
+#define PAST_RULES	2
 	uint64_t		 order;		/* of the newest row */
 	uint64_t		 index;
 	int64_t			 keep;		/* ns; 0: it is off */

@@ -475,9 +475,15 @@ store_dump_level(const struct store *s, struct wbuf *w)
 void
 note_restore(struct store *s, const struct log_note *note)
 {
-	struct history_note	history = { note->keep, note->rows };
+	const struct history_row_vec	*a = &note->rows, *b = &note->rule_rows;
+	struct history_note		 history = { .keep = note->keep };
 
+	for (size_t i = 0, k = 0; i < a->n || k < b->n;)
+		*(struct history_row *)VEC_ADD(&history.rows) = k == b->n ||
+		    (i < a->n && a->item[i].index <= b->item[k].index) ?
+		    a->item[i++] : b->item[k++];
 	history_restore(s, &history);
+	free(history.rows.item);
 	if (note->level.level != 0)
 		s->level = note->level;
 }

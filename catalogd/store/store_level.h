@@ -55,10 +55,15 @@ struct wbuf;
 	F(T, BOOL, , virtual_addresses, "VirtualAddresses", S_OPT, NULL)
 SCHEMA_DECLARE(level_state, LEVEL_STATE)
 
-/* The body of ENTRY_NOTE.  A level of 0 means that it has none. */
+/*
+ * The body of ENTRY_NOTE.  A level of 0 means that it has none.  RuleRows has a
+ * snapshot's changes of rules.  Versions before 0.8 skip that field, and must:
+ * they would show such rows to callers that may not read them.
+ */
 #define LOG_NOTE(F, T)							\
 	HISTORY_NOTE(F, T)						\
-	F(T, STRUCT, level_state, level, "Level", S_OPT, NULL)
+	F(T, STRUCT, level_state, level, "Level", S_OPT, NULL)		\
+	F(T, LIST, history_row, rule_rows, "RuleRows", S_OPT, NULL)
 SCHEMA_DECLARE(log_note, LOG_NOTE)
 
 /*

@@ -28,7 +28,10 @@ SCHEMA_DECLARE(cause, CAUSE)
 #define CAUSE_FIELD(F, T)						\
 	F(T, STRUCT, cause, cause, "DiscoCause", S_OPT|S_NOJSON, NULL)
 
-/* One change, as the API shows it. */
+/*
+ * One change, as the API shows it.  Only a change of a rule has a Name.
+ * ByDetail is never stored: it is By with the descriptions of its tokens.
+ */
 #define HISTORY_ROW(F, T)						\
 	F(T, TIME, , time, "Time", 0, NULL)				\
 	F(T, UINT, , index, "Index", 0, NULL)				\
@@ -41,7 +44,9 @@ SCHEMA_DECLARE(cause, CAUSE)
 	F(T, STR, , from, "From", 0, NULL)	/* a state; who led */	\
 	F(T, STR, , to, "To", 0, NULL)					\
 	F(T, STR, , why, "Why", 0, NULL)				\
-	F(T, STR, , by, "By", 0, NULL)
+	F(T, STR, , by, "By", 0, NULL)					\
+	F(T, STR, , name, "Name", S_OMIT|S_OPT, NULL)			\
+	F(T, STR, , by_detail, "ByDetail", S_OMIT|S_OPT, NULL)
 SCHEMA_DECLARE(history_row, HISTORY_ROW)
 
 /* Entries of their own, and the part of a snapshot. */

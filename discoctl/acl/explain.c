@@ -27,6 +27,7 @@ static const struct {
 	{ "ACL.", ACL_ACL }, { "Agent.Event", ACL_EVENT },
 	{ "Catalog.ListNodes", ACL_NODE }, { "Catalog.NodeServ", ACL_NODE },
 	{ "Coordinate.", ACL_NODE }, { "Disco.KeyHistory", ACL_KEY },
+	{ "Disco.KeyAge", ACL_KEY },
 	{ "Disco.PurgeKeyHistory", ACL_KEY }, { "Disco.RollBackKey", ACL_KEY },
 	{ "Disco.KeyRollbackPlan", ACL_KEY }, { "Gossip.", ACL_NODE },
 	{ "Health.NodeChecks", ACL_NODE }, { "Intention.", ACL_INTENTION },

@@ -18,11 +18,13 @@
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/history_format.h"
 #include "discoctl/lib/permission.h"
 
 #define ROWS_PLAIN	1000	/* of a list, where there is no screen */
 #define ROWS_MIN	5
-#define FIXED_ROWS	20	/* heading, daemons, titles */
+#define WRITERS_MAX	3
+#define FIXED_ROWS	26	/* heading, writers, daemons, titles */
 #define DAEMONS_MAX	(PROC_MAX + DNS_WORKERS_MAX)
 
 /* CPU time of a daemon at the last frame. */
@@ -31,6 +33,7 @@ struct cpu { long long pid, ns; };
 struct top {
 	struct ctl	*c;
 	bool		 screen;	/* a terminal */
+	bool		 has_leader;
 	size_t		 rows;		/* of each list */
 	struct cpu	 cpu[DAEMONS_MAX];
 	size_t		 ncpu;
@@ -125,7 +128,7 @@ get(const struct top *t, const char *path, struct answer *ans)
 }
 
 static int
-heading(const struct top *t)
+heading(struct top *t)
 {
 	struct answer		 self, leader, peers;
 	const struct json	*j, *config, *p;
@@ -145,6 +148,7 @@ heading(const struct top *t)
 	    json_get(config, "Server")->truth ? "server" : "client",
 	    text_of(config, "Datacenter"));
 	j = get(t, "/v1/status/leader", &leader);
+	t->has_leader = j != NULL && !str_empty(j->str);
 	p = get(t, "/v1/status/peers", &peers);
 	for (p = p == NULL ? NULL : p->child; p != NULL; p = p->next)
 		n++;
@@ -292,6 +296,35 @@ services(const struct top *t)
 	answer_free(&ans);
 }
 
+/* This needs operator:read and a leader of 0.8, so an error is not shown. */
+static void
+writers(const struct top *t)
+{
+	struct answer		 ans = { 0 };
+	const struct json	*w = NULL;
+	struct table		*tab;
+
+	if (t->has_leader && request(t->c, "GET", "/v1/disco/writers", NULL,
+	    NULL, &ans) == 0 && ans.json != NULL)
+		w = ans.json->child;
+	if (w != NULL) {
+		title(t, "Busiest writers of the last 10 minutes");
+		tab = table_new(TABLE_GAP);
+		table_row(tab, "Writes\tSize\tRequest\tPrefix\tBy");
+		for (size_t n = 0; w != NULL && (!t->screen || n < WRITERS_MAX);
+		    w = w->next, n++)
+			table_row(tab, "%lld\t%.1f MB\t%s\t%s\t%s",
+			    number_of(w, "Writes"),
+			    (double)number_of(w, "Bytes") / 1e6,
+			    text_of(w, "Method"),
+			    json_get(w, "PrefixHidden") != NULL &&
+			    json_get(w, "PrefixHidden")->truth ? "(hidden)" :
+			    text_of(w, "Prefix"), history_by(w));
+		show_list(t, tab, 0);
+	}
+	answer_free(&ans);
+}
+
 /* Of one CPU, since the last frame or, in the first, since its start. */
 static double
 cpu_percent(struct top *t, const struct json *d, struct cpu *next,
@@ -355,6 +388,7 @@ frame(struct top *t)
 		return -1;
 	members(t);
 	services(t);
+	writers(t);
 	daemons(t);
 	fflush(stdout);
 	return 0;

@@ -45,7 +45,12 @@ put_what(struct wbuf *b, const struct json *row)
 			wb_printf(b, ", replacing %s", text_of(row, "From"));
 		return;
 	}
-	if (strcmp(kind, "service") == 0) {
+	if (strcmp(kind, "intention") == 0)
+		wb_printf(b, "intention %s => %s: ", text_of(row, "Name"),
+		    text_of(row, "Service"));
+	else if (*text_of(row, "Name") != '\0')
+		wb_printf(b, "%s %s: ", kind, text_of(row, "Name"));
+	else if (strcmp(kind, "service") == 0) {
 		put_instance(b, row);
 		wb_printf(b, " on %s (%s): ", node, text_of(row, "Address"));
 	} else if (strcmp(kind, "check") == 0) {
@@ -74,6 +79,14 @@ put_what(struct wbuf *b, const struct json *row)
 	put_change(b, row);
 }
 
+const char *
+history_by(const struct json *row)
+{
+	const char	*detail = text_of(row, "ByDetail");
+
+	return *detail != '\0' ? detail : text_of(row, "By");
+}
+
 char *
 history_line(const struct json *row)
 {
@@ -89,7 +102,7 @@ history_line(const struct json *row)
 	if (*text_of(row, "Why") != '\0')
 		wb_printf(&b, ": %s", text_of(row, "Why"));
 	if (*text_of(row, "By") != '\0')
-		wb_printf(&b, ", by %s", text_of(row, "By"));
+		wb_printf(&b, ", by %s", history_by(row));
 	raw = wb_detach_str(&b);
 	wb_init(&b, 0);
 	terminal_line(&b, raw);
@@ -105,9 +118,9 @@ history_last(const struct json *rows, size_t most, struct strs *lines)
 	char			*line;
 
 	for (j = rows == NULL ? NULL : rows->child; j != NULL; j = j->next)
-		n++;
+		n += *text_of(j, "Name") == '\0';
 	for (j = rows == NULL ? NULL : rows->child; j != NULL; j = j->next)
-		if (n-- <= most) {
+		if (*text_of(j, "Name") == '\0' && n-- <= most) {
 			line = history_line(j);
 			strs_add(lines, line);
 			free(line);

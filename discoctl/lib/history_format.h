@@ -5,6 +5,8 @@
 #include "common/codec/json.h"
 #include "common/schema/schema.h"
 
+/* Returns the borrowed author of a row, with descriptions if it has them. */
+const char *history_by(const struct json *row);
 /* A row of /v1/disco/history; the caller frees it. */
 char *history_line(const struct json *row);
 /* The last `most` rows of such an answer, which may be NULL. */

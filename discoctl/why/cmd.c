@@ -30,17 +30,19 @@
 #define DATACENTERS_MAX	8	/* that are asked for a missing service */
 #define WATCH_S		2
 #define SETTLE_S	4	/* for DNS to catch up with the catalog */
-#define KEY_HISTORY	"/v1/disco/kv/history/"
+#define KEY_ROUTES	"/v1/disco/kv/"
+#define KEY_HISTORY	KEY_ROUTES "history/"
 
 /* Answers that live as long as the facts that point into them. */
 enum {
 	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
 	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, VERDICT, VERSIONS,
-	PROXIES, NANSWERS
+	PROXIES, AGE, NANSWERS
 };
 
 struct asking {
 	struct ctl		*ctl;
+	bool			 following;	/* an age is not news */
 	struct answer		 ans[NANSWERS];
 	struct why_name		 name;
 	struct why_facts	 f;
@@ -62,7 +64,7 @@ ask(struct asking *a, int which, const char *start, const char *name,
 	if (a->name.datacenter != NULL &&
 	    strncmp(start, "/v1/agent/", 10) != 0 &&
 	    (strncmp(start, "/v1/disco/", 10) != 0 ||
-	    strcmp(start, KEY_HISTORY) == 0))
+	    strncmp(start, KEY_ROUTES, strlen(KEY_ROUTES)) == 0))
 		add_param(&path, "dc", a->name.datacenter);
 	if (stale || a->ctl->target.stale)
 		add_param(&path, "stale", "1");
@@ -190,6 +192,9 @@ ask_key(struct asking *a)
 	row = has_rows(a->f.main.json) ? a->f.main.json->child : NULL;
 	if (*text_of(row, "Session") == '\0')
 		return;
+	if (!a->following)
+		a->f.lock_age_s = number_of(ask(a, AGE, KEY_ROUTES "age/",
+		    text_of(row, "Key"), false), "Seconds");
 	j = ask(a, SESSION, "/v1/session/info/", text_of(row, "Session"), false);
 	a->f.session = has_rows(j) ? j->child : NULL;
 }
@@ -699,9 +704,9 @@ put_json(struct wbuf *b, const char *name, const struct why *w,
  * NULL: the agent was not reached, which was said. */
 static int
 answer_once(struct ctl *c, const char *name, const char *destination,
-    char **text)
+    bool following, char **text)
 {
-	struct asking	a = { .ctl = c };
+	struct asking	a = { .ctl = c, .following = following };
 	struct strs	past = { 0 }, problems = { 0 };
 	struct why	w;
 	struct wbuf	b;
@@ -747,7 +752,7 @@ follow(struct ctl *c, const char *name, const char *destination)
 	char	*text, *before = NULL;
 
 	for (;; sleep(WATCH_S)) {
-		(void)answer_once(c, name, destination, &text);
+		(void)answer_once(c, name, destination, true, &text);
 		if (text == NULL || (before != NULL &&
 		    strcmp(text, before) == 0)) {
 			free(text);
@@ -784,7 +789,7 @@ cmd_why(struct ctl *c, int argc, char **argv)
 	}
 	if (watch)
 		follow(c, argv[i], argv[i + 1]);
-	rc = answer_once(c, argv[i], argv[i + 1], &text);
+	rc = answer_once(c, argv[i], argv[i + 1], false, &text);
 	if (text != NULL)
 		fputs(text, stdout);
 	free(text);

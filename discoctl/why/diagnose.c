@@ -11,6 +11,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/buf.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/entries/intention.h"
 #include "common/model/sidecar_def.h"
@@ -729,10 +730,43 @@ judge_node(const struct why_facts *f, struct why *w)
 /* ---- keys ---- */
 
 static void
+judge_lock(const struct why_facts *f, struct why *w, const char *session)
+{
+	const char		*node = text_of(f->session, "Node");
+	const char		*ttl = text_of(f->session, "TTL");
+	const struct json	*m = why_row(f->members, "Name", node);
+	char			 age[32];
+
+	if (f->session == NULL)
+		verdict(w, WHY_ANSWERED, "%s exists and is locked by session "
+		    "%s, whose details cannot be read", f->asked, session);
+	else
+		verdict(w, WHY_ANSWERED,
+		    "%s exists and is locked by %s with session \"%s\" (%s)",
+		    f->asked, node, text_of(f->session, "Name"), session);
+	if (f->lock_age_s > 0 && f->lock_age_s < INT64_MAX / NS_PER_S)
+		hint(w, "The lock has been held for at least %s.",
+		    dur_format(f->lock_age_s * NS_PER_S, age, sizeof(age)));
+	if (m != NULL && number_of(m, "Status") == MEMBER_FAILED)
+		hint(w, "%s has failed. The lock is released when the session "
+		    "ends.", node);
+	else if (*ttl != '\0' && strcmp(ttl, "0s") != 0)
+		hint(w, "The session has a TTL of %s, and ends if its holder "
+		    "stops renewing it.", ttl);
+	else if (f->session != NULL)
+		hint(w, "The session has no TTL, so it outlives a holder that "
+		    "has crashed.");
+	hint(w, "To release all locks of the session, stop its holder and send "
+	    "PUT /v1/session/destroy/%s%s%s", session,
+	    f->name->datacenter != NULL ? "?dc=" : "",
+	    str_or(f->name->datacenter, ""));
+}
+
+static void
 judge_key(const struct why_facts *f, struct why *w)
 {
-	const struct json	*row = first(f->main.json), *m;
-	const char		*session = text_of(row, "Session"), *node;
+	const struct json	*row = first(f->main.json);
+	const char		*session = text_of(row, "Session");
 
 	if (judge_answer(f, w, "key"))
 		return;
@@ -754,20 +788,7 @@ judge_key(const struct why_facts *f, struct why *w)
 		    "%s exists and has never been locked", f->asked);
 		return;
 	}
-	if (f->session == NULL) {
-		verdict(w, WHY_ANSWERED, "%s exists and is locked by session "
-		    "%s, whose details cannot be read", f->asked, session);
-		return;
-	}
-	node = text_of(f->session, "Node");
-	verdict(w, WHY_ANSWERED,
-	    "%s exists and is locked by %s with session \"%s\" (%s)", f->asked,
-	    node, text_of(f->session, "Name"), session);
-	m = why_row(f->members, "Name", node);
-	if (m != NULL && number_of(m, "Status") == MEMBER_FAILED)
-		hint(w, "%s has failed. The lock is released when the session "
-		    "ends. To end it now, send PUT /v1/session/destroy/%s",
-		    node, session);
+	judge_lock(f, w, session);
 }
 
 /* ---- the verdict of DNS ---- */

@@ -62,6 +62,7 @@ struct why_facts {
 	struct why_answer	 old;		/* the same with ?stale */
 	const struct json	*node_row;	/* Node of catalog/node */
 	const struct json	*session;	/* that holds the key */
+	long long		 lock_age_s;	/* at least; 0 if unknown */
 	const struct json	*members;
 	const struct json	*services;	/* of this agent */
 	const struct json	*runs;		/* disco/checks */

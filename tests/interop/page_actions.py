@@ -327,6 +327,10 @@ def special_values():
     open_key("lock")
     told.told(session in text() and b.js("return document.querySelector('main .primary').disabled"),
               "a locked key cannot be saved, and names its session", text())
+    shows("it shows the holder and the age of the lock", "Held by node", "node1", "at least")
+    press("Release lock")
+    press("Destroy session")
+    told.within("the lock can be released", lambda: "Session" not in entry("lock"), text)
 
 
 def history():

@@ -248,6 +248,8 @@ def required(row, local):
     elif isinstance(row.get("Template"), dict):
         if has_name(row):
             yield "query", row["Name"]
+    elif "By" in row and row.get("Kind") == "intention":
+        yield "intention", row["Service"]
     elif "LTime" in row:
         yield "event", row["Name"]
     elif "Addr" in row and "Name" in row:

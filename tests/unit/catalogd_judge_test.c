@@ -21,6 +21,7 @@
 #include "catalogd/store/store_use.h"
 #include "common/codec/json.h"
 #include "common/schema/walk.h"
+#include "common/types/activity.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
 #include "common/types/chain.h"
@@ -90,6 +91,7 @@ static const struct { const char *method, *json; } requests[] = {
 	    "\"ID\":\"new\",\"Address\":\"10.0.0.9\",\"TTL\":\"1h\"}}" },
 	{ "Lease.Renew", "{\"Lease\":{\"Name\":\"new\",\"ID\":\"new\"}}" },
 	{ "KVS.Get", "{\"Key\":\"k-unseen\"}" },
+	{ "Disco.KeyAge", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyHistory", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyHistoryList", "{\"Key\":\"k-\"}" },
 	{ "Disco.RollBackKey", "{\"Key\":\"k-unseen\",\"Version\":1}" },

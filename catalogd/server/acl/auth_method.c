@@ -10,6 +10,7 @@
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
@@ -214,6 +215,7 @@ propose_revocation(struct revocation *x)
 	store_entry_acl(&w, ENTRY_ACL_TOKENS_DELETE, &acl_tokens_delete_schema,
 	    &x->entry);
 	audit_stamp(&w, x->author);
+	history_stamp_rules(x->srv, &w, x->author);
 	server_propose(x->srv, &w);
 	wb_free(&w);
 	strs_clear(&x->entry.ids);

@@ -21,6 +21,7 @@
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/clock.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
@@ -92,6 +93,7 @@ propose(struct acl_lead *l, enum store_entry type, struct schema *s,
 	wb_init(&w, 0);
 	store_entry_acl(&w, type, s, obj);
 	audit_stamp(&w, author);
+	history_stamp_rules(l->srv, &w, author);
 	server_propose(l->srv, &w);
 	wb_free(&w);
 	l->wrote = true;

@@ -8,6 +8,7 @@
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/node_token.h"
 #include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
@@ -94,6 +95,7 @@ node_token_revoke(struct server *srv, const char *node, const char *datacenter)
 		store_entry_acl(&w, ENTRY_ACL_TOKENS_DELETE,
 		    &acl_tokens_delete_schema, &r.entry);
 		audit_stamp(&w, AUTHOR);
+		history_stamp_rules(srv, &w, AUTHOR);
 		server_propose(srv, &w);
 		wb_free(&w);
 	}

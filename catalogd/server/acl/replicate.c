@@ -28,6 +28,7 @@
 #include "catalogd/server/acl/replicate_diff.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
@@ -260,7 +261,10 @@ static void compare_entries(struct follower *);
 static void
 write_change(struct follower *f)
 {
-	server_propose(f->rep->srv, &f->changes.item[f->nchanges++]);
+	struct wbuf	*entry = &f->changes.item[f->nchanges++];
+
+	history_stamp_rules(f->rep->srv, entry, "replication");
+	server_propose(f->rep->srv, entry);
 	f->written_ms = ev_now(f->rep->srv->ev);
 	if (f->nchanges < f->changes.n)
 		later(f, ENTRY_MS, write_change);
@@ -443,6 +447,7 @@ write_entry(struct follower *f)
 	xasprintf(&author, "replication from datacenter %s",
 	    f->rep->status.source_dc);
 	audit_stamp(&w, author);
+	history_stamp_rules(srv, &w, author);
 	free(author);
 	server_propose(srv, &w);
 	wb_free(&w);

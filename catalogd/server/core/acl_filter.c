@@ -11,6 +11,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/template.h"
+#include "common/entries/config_entry.h"
 #include "common/schema/walk.h"
 #include "common/types/intention.h"
 #include "common/types/key_history.h"
@@ -143,11 +144,32 @@ see_result(const struct acl *acl, const void *row)
 	    (x->check == NULL || see_check(acl, x->check));
 }
 
+/* The change of a rule needs the same permission as the rule. */
+static bool
+see_rule_change(const struct acl *acl, const struct history_row *r)
+{
+	enum config_guard guard;
+	char *kind;
+
+	if (strcmp(r->kind, HISTORY_INTENTION) == 0)
+		return see_name(acl, ACL_INTENTION, r->service);
+	if (strcmp(r->kind, HISTORY_ENTRY) != 0)
+		return see_name(acl, ACL_ACL, "");
+	kind = xstrndup(r->name, strcspn(r->name, "/"));
+	guard = config_kind(kind)->guard;
+	free(kind);
+	if (guard == GUARD_SERVICE || guard == GUARD_GATEWAY)
+		return see_name(acl, ACL_SERVICE, r->service);
+	return guard == GUARD_GLOBAL || see_name(acl, ACL_OPERATOR, "");
+}
+
 static bool
 see_history(const struct acl *acl, const void *row)
 {
 	const struct history_row *r = row;
 
+	if (!str_empty(r->name))
+		return see_rule_change(acl, r);
 	/* A change of the leader also names the previous one. */
 	if (strcmp(str_or(r->kind, ""), HISTORY_LEADER) == 0 &&
 	    !str_empty(r->from) && !see_name(acl, ACL_NODE, r->from))

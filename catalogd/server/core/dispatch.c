@@ -32,12 +32,14 @@
 #include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/forward.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/raw_rules.h"
 #include "catalogd/server/core/result.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/core/writers.h"
 #include "common/base/duration.h"
 #include "common/base/limit.h"
 #include "common/base/log.h"
@@ -467,8 +469,11 @@ run_write(struct server_call *c, struct reply *r)
 	quota_release(&c->reserved);
 	c->how->write(srv, c->req, &entry, r);
 	c->reserved = quota_take_reservations(srv);
-	if (entry.len > 0)
+	if (entry.len > 0) {
 		audit_stamp(&entry, audit_author(r));
+		history_stamp_rules(srv, &entry, r->acl != NULL ||
+		    r->author != NULL ? audit_author(r) : NULL);
+	}
 	if (r->error == NULL && entry.len > REPLICA_ENTRY_MAX)
 		reply_error(r, "request too large");
 	if (r->later != NULL)
@@ -483,6 +488,7 @@ run_write(struct server_call *c, struct reply *r)
 	} else {
 		call_move(c, CALL_PROPOSED);
 		claims_add(srv, &entry, c);
+		writers_count(c, r->acl, entry.len);
 		reply_clear(r);
 		/* The next request gets this memory, while it is in the cache. */
 		if (c->how->done == NULL)

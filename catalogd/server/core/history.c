@@ -17,9 +17,14 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/store/store_key_history.h"
+#include "catalogd/store/store_rule_history.h"
+#include "common/base/utf8.h"
+#include "common/codec/go_string.h"
 
 #define LOOK_MS		1000
 #define BY_MAX		128	/* bytes of who asked, as an agent says */
+#define ACCESSOR_LEN	36
+#define DESCRIPTION_MAX	128	/* bytes that are shown */
 
 static void
 propose(struct server *srv, const struct history_note *n)
@@ -141,6 +146,71 @@ history_stamp(struct server *srv, struct cause *o, const struct acl *acl)
 	str_set(&o->accessor, NULL);
 	str_set(&o->why, NULL);
 	str_set(&o->node_token, NULL);
+}
+
+static bool
+begins_with_accessor(const char *s)
+{
+	return strspn(s, "0123456789abcdefABCDEF-") == ACCESSOR_LEN;
+}
+
+void
+history_stamp_rules(struct server *srv, struct wbuf *entry, const char *author)
+{
+	struct cause cause = { 0 };
+
+	if (entry->len == 0 || !store_is_rule_entry(entry->p[0]) ||
+	    !level_reached(srv, RULE_HISTORY_MINOR, NULL) ||
+	    !history_recording(srv))
+		return;
+	cause.at = server_clock(srv).latest;
+	if (author != NULL)
+		xasprintf(&cause.by, "%s%s",
+		    begins_with_accessor(author) ? "token " : "", author);
+	store_stamp_rule_entry(entry, &cause);
+	free(cause.by);
+}
+
+/* Appends the token's description, and returns false if it has none. */
+static bool
+put_description(struct wbuf *w, const struct server *srv, const char *at)
+{
+	char *accessor = xstrndup(at, ACCESSOR_LEN), *cut;
+	const char *text = store_token_description(srv->store, accessor);
+
+	free(accessor);
+	if (str_empty(text))
+		return false;
+	cut = xstrndup(text, utf8_good(text, strnlen(text, DESCRIPTION_MAX)));
+	wb_u8(w, ' ');
+	go_quote(w, cut);
+	free(cut);
+	return true;
+}
+
+char *
+history_author_detail(const struct server *srv, const struct acl *acl,
+    const char *by)
+{
+	bool described = false;
+	const char *at;
+	struct wbuf w;
+
+	if (str_empty(by) ||
+	    (acl != NULL && !acl_allows(acl, ACL_ACL, MAY_READ, "")))
+		return NULL;
+	wb_init(&w, 0);
+	while ((at = strstr(by, "token ")) != NULL &&
+	    begins_with_accessor(at += strlen("token "))) {
+		wb_bytes(&w, by, (size_t)(at - by) + ACCESSOR_LEN);
+		described |= put_description(&w, srv, at);
+		by = at + ACCESSOR_LEN;
+	}
+	wb_str(&w, by);
+	if (described)
+		return wb_detach_str(&w);
+	wb_free(&w);
+	return NULL;
 }
 
 /* An entry of its own, for what changes no row of the catalog. */

@@ -11,6 +11,7 @@
 struct acl;
 struct cause;
 struct server;
+struct wbuf;
 
 /* Call this when the server gains or loses leadership. */
 void history_set_established(struct server *, bool);
@@ -30,6 +31,18 @@ char *history_author(const struct server *, const struct acl *,
  * neither this history nor that of keys is recorded, the cause is cleared.
  */
 void history_stamp(struct server *, struct cause *, const struct acl *);
+/*
+ * Adds a cause to an entry that changes rules, and leaves other entries alone.
+ * author is that of the audit log, or NULL.
+ */
+void history_stamp_rules(struct server *, struct wbuf *entry,
+    const char *author);
+/*
+ * Returns an author with the description of each token in it, which the caller
+ * frees.  Returns NULL if none has one, or if acl may not read tokens.
+ */
+char *history_author_detail(const struct server *, const struct acl *,
+    const char *by);
 /*
  * Records an event of this server, such as HISTORY_SNAPSHOT, "restored".  by is
  * from history_author(), or NULL.

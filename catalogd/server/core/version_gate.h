@@ -35,6 +35,7 @@ struct wbuf;
 #define LISTS_MINOR	6	/* the other row topics, and grants */
 #define PORTS_MINOR	6	/* services with several ports */
 #define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */
+#define RULE_HISTORY_MINOR 8	/* changes of rules in the history */
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
 #define TOKEN_NAME_MINOR 6	/* Name and TokenNameFormat */

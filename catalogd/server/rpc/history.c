@@ -1,6 +1,7 @@
 /*
  * Disco.History reads the history of the datacenter.  Disco.Report lets an
- * agent add a reload or a keyring operation to it.
+ * agent add a reload or a keyring operation to it.  Disco.Writers lists the
+ * busiest writers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/writers.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/secure_phase.h"
 
@@ -78,6 +80,7 @@ struct history_arg {
 		bool		 set;
 	} nodes;		/* that have the service, in their order */
 	struct indexed_history		 a;
+	struct strs			 details;	/* of its rows */
 };
 
 static bool
@@ -125,6 +128,7 @@ history_list_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	struct history_arg x = { .req = arg };
+	struct history_row *row;
 	int64_t since = store_history_keep(srv->store);
 
 	if (x.req->since > 0 && x.req->since < since)
@@ -137,10 +141,43 @@ history_list_read(struct server *srv, const void *arg,
 		store_each_service(srv->store, NULL, x.req->service, add_host,
 		    &x);
 	store_each_history(srv->store, add_row, &x);
+	for (size_t i = 0; i < x.a.rows.n; i++) {
+		row = &x.a.rows.item[i];
+		row->by_detail = history_author_detail(srv, r->acl, row->by);
+		if (row->by_detail != NULL)
+			*(char **)VEC_ADD(&x.details) = row->by_detail;
+	}
 	reply_schema(r, &indexed_history_schema, &x.a);
+	strs_clear(&x.details);
 	free(x.a.rows.item);
 	free(x.nodes.item);
 }
 
+/* ---- Disco.Writers ---- */
+
+static void
+writers_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct writer_list list = { 0 };
+
+	(void)arg;
+	(void)meta;
+	writers_busiest(srv, &list);
+	for (size_t i = 0; i < list.rows.n; i++) {
+		struct writer_row *row = &list.rows.item[i];
+
+		row->by_detail = history_author_detail(srv, r->acl, row->by);
+		row->prefix_hidden = r->acl != NULL &&
+		    !str_empty(row->prefix) &&
+		    !acl_reads_prefix(r->acl, ACL_KEY, row->prefix);
+		if (row->prefix_hidden)
+			str_set(&row->prefix, NULL);
+	}
+	reply_encode(r, &writer_list_schema, &list);
+	schema_clear(&writer_list_schema, &list);
+}
+
+ANSWER_METHOD(writers, .leader = true)
 READ_METHOD(history_list, .rows = &history_row_schema)
 WRITE_METHOD(history_report, .judge = judge_report)

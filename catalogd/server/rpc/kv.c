@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/index_time.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
@@ -17,6 +18,7 @@
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/model/lease.h"
+#include "common/types/activity.h"
 
 /* Is it one of disco's own, which nobody sees here, nor changes? */
 static bool
@@ -136,6 +138,22 @@ add_entry(const struct dir_entry *e, void *arg)
 		return true;
 	*(struct dir_entry *)VEC_ADD(&a->entries) = *e;
 	return true;
+}
+
+static void
+key_age_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct key_request *req = arg;
+	const struct dir_entry *e = store_key(srv->store, req->key);
+	struct key_age age = { 0 };
+
+	(void)meta;
+	if (e != NULL && !is_own(e->key)) {
+		age.modify_index = e->modify_index;
+		age.seconds = index_time_age(srv, e->modify_index);
+	}
+	reply_encode(r, &key_age_schema, &age);
 }
 
 static void
@@ -273,5 +291,6 @@ const struct server_method kvs_apply_ttl_method = {
 	.write = kvs_apply_write, .judge = judge_kv
 };
 READ_METHOD(kvs_get, .judge = judge_key)
+ANSWER_METHOD(key_age, .judge = judge_key)
 READ_METHOD(kvs_list, .judge = judge_keys)
 READ_METHOD(kvs_list_keys, .judge = judge_key_list)
