@@ -9,6 +9,7 @@
 
 #include "apid/http/reply.h"
 #include "apid/page.h"
+#include "apid/page_link.h"
 #include "common/base/util.h"
 
 /*
@@ -27,10 +28,10 @@
 #define SCRIPTS(X)							\
 	X(acl) X(actions) X(alone) X(api) X(conditions) X(day)		\
 	X(dialog) X(diff) X(dom) X(editor) X(intentions) X(keys)	\
-	X(list) X(map) X(mesh) X(metadata) X(now) X(page) X(paging)	\
-	X(past) X(policies) X(rollback) X(rows) X(search) X(sidecars)	\
-	X(strip) X(token) X(tokens) X(topology) X(value) X(versions)	\
-	X(views) X(widgets)
+	X(list) X(lock) X(map) X(mesh) X(metadata) X(now) X(page)	\
+	X(paging) X(past) X(policies) X(rollback) X(rows) X(search)	\
+	X(sidecars) X(strip) X(token) X(tokens) X(topology) X(value)	\
+	X(versions) X(views) X(widgets)
 
 #define EMBED_SCRIPT(name) EMBED(name, #name ".js");
 #define SCRIPT_ROW(name) { #name ".js", JS, page_##name, page_##name##_end },
@@ -92,7 +93,7 @@ static void
 redirect_to_view(struct request *r, const char *name)
 {
 	struct wbuf	 w;
-	char		*page;
+	char		*page, *view;
 
 	wb_init(&w, 0);
 	wb_str(&w, is_navigation(r) ? "./" : r->apid->http.ui_path);
@@ -100,7 +101,9 @@ redirect_to_view(struct request *r, const char *name)
 		if (*s == '/')
 			wb_str(&w, "../");
 	page = wb_detach_str(&w);
-	add_header(r, "Location", "%s#%s", page, str_or(strchr(name, '/'), "/"));
+	view = page_link_view(name, str_or(r->apid->agent.datacenter, ""));
+	add_header(r, "Location", "%s#%s", page, view);
+	free(view);
 	free(page);
 	reply_empty(r, 302);
 }
