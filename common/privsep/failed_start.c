@@ -72,7 +72,7 @@ read_newer(const char *path, char **reason, struct stat *newest)
 		return;
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1 &&
 	    (geteuid() == 0 || st.st_uid == geteuid()) &&
-	    (*reason == NULL || st.st_mtime > newest->st_mtime) &&
+	    (*reason == NULL || st.st_ctime > newest->st_ctime) &&
 	    (len = read(fd, text, sizeof(text))) > 0) {
 		free(*reason);
 		*reason = xstrndup(text, (size_t)len);

@@ -44,9 +44,11 @@ explain_from_record(struct condition_report *r)
 	    (reason = failed_start_read(&st)) == NULL)
 		return false;
 	user = getpwuid(st.st_uid);
-	conditions_add(r, CONDITION_START_FAILED, "", "A start by the user %s "
-	    "failed %s ago: %s", user != NULL ? user->pw_name : "without a name",
-	    dur_format((ev_wall_ns() / NS_PER_S - st.st_mtime) * NS_PER_S, age,
+	conditions_add(r, CONDITION_START_FAILED, "", "The user %s (ID %lu) "
+	    "recorded a failed start %s ago, with this text: \"%s\"",
+	    user != NULL ? user->pw_name : "without a name",
+	    (unsigned long)st.st_uid,
+	    dur_format((ev_wall_ns() / NS_PER_S - st.st_ctime) * NS_PER_S, age,
 	    sizeof(age)), reason);
 	free(reason);
 	return true;

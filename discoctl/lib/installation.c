@@ -105,7 +105,7 @@ config_dir_of(pid_t pid)
 			given = words + at;
 	}
 	if (given != NULL && *given == '/')
-		dir = xstrdup(given);
+		dir = realpath(given, NULL);
 	else if (given != NULL) {
 		xasprintf(&path, "/proc/%ld/cwd/%s", (long)pid, given);
 		dir = realpath(path, NULL);
@@ -206,7 +206,9 @@ list_run_dirs(struct strs *dirs)
 		if (strcmp(name, "/" API_SOCKET "\n") != 0)
 			continue;
 		*name = '\0';
-		if (!strs_has(dirs, path + 1))
+		/* Advice shows this path, and any user can choose one. */
+		if (path[1 + strspn(path + 1, UNIT_CHARS "/")] == '\0' &&
+		    !strs_has(dirs, path + 1))
 			strs_add(dirs, path + 1);
 	}
 	(void)fclose(table);

@@ -21,7 +21,7 @@
 struct consul_agent {
 	char	*run_dir;
 	char	*address;	/* of its socket, with "unix://" */
-	char	*config_dir;	/* its last -config-dir, or NULL */
+	char	*config_dir;	/* its last -config-dir, resolved; or NULL */
 	char	*unit;		/* its systemd unit, or NULL */
 	uid_t	 user;
 	/*

@@ -1,6 +1,8 @@
 /*
  * The configuration file of an installed service.  See service_file.h.
  */
+#include <sys/stat.h>
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +24,44 @@ service_file_dir(const struct local_agent *agent, const char *dir)
 	return str_or(dir, str_or(agent->config_dir, CONFIG_DIR));
 }
 
+/* Returns true if only root can change where this resolved path leads. */
+static bool
+is_stable(const char *path, uid_t owner)
+{
+	char *parent = xstrdup(path), *slash;
+	struct stat st;
+	bool stable = true;
+
+	while (stable && (slash = strrchr(parent, '/')) != NULL) {
+		*slash = '\0';
+		stable = lstat(str_or(parent, "/"), &st) == 0 &&
+		    S_ISDIR(st.st_mode) && st.st_uid == 0 &&
+		    ((st.st_mode & (S_IWGRP | S_IWOTH)) == 0 ||
+		    (owner == 0 && (st.st_mode & S_ISVTX) != 0));
+		owner = 0;
+	}
+	free(parent);
+	return stable;
+}
+
+/*
+ * The agent's user chooses its command line.  Root must not create that user's
+ * files in a directory such as /etc/profile.d for that reason alone.
+ */
+static bool
+may_write_in(const struct local_agent *agent)
+{
+	const char *dir = agent->config_dir;
+	struct stat st;
+
+	if (dir == NULL || agent->owner == geteuid())
+		return true;
+	return lstat(dir, &st) == 0 && S_ISDIR(st.st_mode) &&
+	    (st.st_uid == agent->owner ||
+	    (st.st_uid == 0 && strstr(dir, "consul") != NULL)) &&
+	    is_stable(dir, st.st_uid);
+}
+
 bool
 service_file_open(struct service_file *f, struct local_agent *agent,
     const char *dir, const char *name)
@@ -34,6 +74,10 @@ service_file_open(struct service_file *f, struct local_agent *agent,
 	if (name[strspn(name, NAME_CHARS)] != '\0')
 		return local_agent_fail(agent, "the name must consist of "
 		    "letters, digits, '-', '_' and '.'");
+	if (dir == NULL && !may_write_in(agent))
+		return local_agent_fail(agent, "the agent's user can choose "
+		    "where its configuration directory is; name the directory "
+		    "with -config-dir");
 	dir = service_file_dir(agent, dir);
 	xasprintf(&f->path, "%s/service-%s.json", dir, name);
 	xasprintf(&f->mesh_path, "%s/" MESH_FILE, dir);
