@@ -202,8 +202,9 @@ start_banner(const struct parent *p)
 	    "      Cluster Addr: %s (LAN: %d, WAN: %d)\n\n"
 	    "==> Log data will now stream in as it occurs:\n\n",
 	    stamp_version(), a->node_id, a->node_name, a->datacenter,
-	    a->server ? "<all>" : "",
-	    a->server ? "true" : "false", a->bootstrap ? "true" : "false",
+	    a->server || a->follower ? "<all>" : "",
+	    a->server || a->follower ? "true" : "false",
+	    a->bootstrap ? "true" : "false",
 	    a->advertise_addr, (int)a->port_lan, (int)a->port_wan);
 	fflush(stdout);
 }
