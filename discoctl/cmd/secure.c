@@ -18,6 +18,7 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/cmd/lock_proto.h"
 #include "discoctl/lib/installation.h"
+#include "discoctl/lib/manual_security.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/progress.h"
 
@@ -211,33 +212,6 @@ is_member(const struct secure *s, const char *name)
 
 /* ---- showing ---- */
 
-static bool
-is_set(const struct json *object, const char *key)
-{
-	const struct json *j = json_get(object, key);
-
-	return j != NULL && j->truth;
-}
-
-/* Returns true if the site has set up a gossip key, TLS and ACLs itself. */
-static bool
-is_secured_manually(const struct secure *s)
-{
-	const struct json	*config, *pool;
-	struct answer		 self;
-	bool			 secured;
-
-	if (s->first.order != 0 ||
-	    request(s->ctl, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
-		return false;
-	config = json_get(self.json, "DebugConfig");
-	pool = json_get(json_get(self.json, "Stats"), "serf_lan");
-	secured = strcmp(text_of(pool, "encrypted"), "true") == 0 &&
-	    is_set(config, "VerifyOutgoing") && is_set(config, "ACLsEnabled");
-	answer_free(&self);
-	return secured;
-}
-
 static void
 show(const struct secure *s)
 {
@@ -246,7 +220,8 @@ show(const struct secure *s)
 	unsigned		 step = s->first.step;
 	struct place		 p;
 	size_t			 i;
-	bool			 manual = is_secured_manually(s);
+	bool			 manual = s->first.order == 0 &&
+				    has_manual_security(s->ctl);
 
 	/* Scripts depend on the JSON keys. */
 	table_row(t, json_wanted(s->ctl) ? "Node\tAs\tStep\tBehind" :
