@@ -318,6 +318,7 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
 		$(SIM) -s $$(date +%s)$$i -n 80 mixed || exit 1; done
+	for t in tests/net/accidents-*; do BUILD=$(BUILD) HOSTS=switched $$t || exit 1; done
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=60 tests/net/model
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/net/bystander
 	BUILD=$(BUILD) SEED=$$(date +%s) STRICT=true tests/net/bystander
