@@ -85,7 +85,7 @@ dirs_of(const struct parent *p, enum proc proc)
 	return path;
 }
 
-/* Returns the owner of the entry if that is another user, or NULL. */
+/* Names the entry's owner if that user keeps this one out.  Otherwise NULL. */
 static char *
 other_owner(const char *data_dir, const char *name)
 {
@@ -94,7 +94,9 @@ other_owner(const char *data_dir, const char *name)
 	char			*path, *owner = NULL;
 
 	xasprintf(&path, "%s/%s", data_dir, name);
-	if (lstat(path, &st) == 0 && st.st_uid != geteuid()) {
+	if (lstat(path, &st) == 0 && st.st_uid != geteuid() &&
+	    access(path, S_ISDIR(st.st_mode) ? R_OK | W_OK : R_OK) == -1 &&
+	    errno == EACCES) {
 		pw = getpwuid(st.st_uid);
 		xasprintf(&owner, "%s belongs to %s", path,
 		    pw != NULL ? pw->pw_name : "another user");
@@ -104,17 +106,16 @@ other_owner(const char *data_dir, const char *name)
 }
 
 char *
-dirs_explain_denial(const struct parent *p, const char *error)
+dirs_explain_denial(const struct parent *p)
 {
 	struct config	 c;
 	char		*owner = NULL, *text = NULL;
 
-	if (geteuid() == 0 || p->argc == 0 ||
-	    strstr(error, strerror(EACCES)) == NULL)
+	if (geteuid() == 0 || p->argc == 0)
 		return NULL;
 	/* The configuration may not have been loaded. */
 	free(config_load_identity(p->argc, p->argv, &c));
-	if (c.data_dir != NULL && strstr(error, c.data_dir) != NULL) {
+	if (c.data_dir != NULL) {
 		owner = other_owner(c.data_dir, "node-id");
 		for (enum proc i = 0; owner == NULL && i < PROC_MAX; i++)
 			if (dirs_name(i) != NULL)

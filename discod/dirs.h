@@ -30,10 +30,11 @@ const char *dirs_user(const struct parent *, enum proc);
 void dirs_log_owners(const struct parent *);
 
 /*
- * If the error comes from files in the data directory that another user owns,
- * returns the remedy, which the caller appends and frees.  Otherwise NULL.
+ * If the agent cannot use files in the data directory because another user owns
+ * them, returns the remedy.  The caller appends it to the error of the failed
+ * start, and frees it.  Otherwise NULL.
  */
-char *dirs_explain_denial(const struct parent *, const char *error);
+char *dirs_explain_denial(const struct parent *);
 
 /* Removes the pid file, and the run directory if it is temporary. */
 void dirs_remove(struct parent *);

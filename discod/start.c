@@ -100,7 +100,7 @@ start_fail(struct parent *p, const char *fmt, ...)
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	if ((more = dirs_explain_denial(p, text)) != NULL)
+	if ((more = dirs_explain_denial(p)) != NULL)
 		strlcat(text, more, sizeof(text));
 	free(more);
 	if (is_consul(p)) {
