@@ -34,7 +34,7 @@ struct takeover {
 	uint64_t		 repeat_ms;	/* A step is under way until then. */
 	uint64_t		 release_ms;	/* A stop waits until then. */
 	char			*waiting;	/* It was logged last, or is NULL. */
-	char			*outlook;	/* NULL unless Consul leads */
+	char			*outlook;	/* Set under a Consul leader. */
 };
 
 /* The other servers' responses, and the logs that they have reported. */

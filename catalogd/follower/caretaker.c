@@ -156,7 +156,7 @@ has_leader(const struct follower_core *f, const struct follower_position *p,
 }
 
 /*
- * Returns NULL while a Consul voter can be expected to win by itself.  One that
+ * Returns NULL while a Consul voter can be expected to win unaided.  One that
  * has stored its own removal never stands.
  */
 static const struct follower_position *
