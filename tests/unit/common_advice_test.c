@@ -55,7 +55,7 @@ START_TEST(other_names_stay)
 	static const char *const same[] = {
 		"/usr/bin/discoctl is missing", "systemctl start discovery",
 		"systemctl start disco-web", "/var/log/rpcd.log", "docs/",
-		"disco(", "app/docs/a.md"
+		"disco(", "app/docs/guides/dns.md"
 	};
 
 	for (size_t i = 0; i < NELEM(same); i++)
