@@ -457,10 +457,12 @@ begin(struct request *r)
 	r->kept.pinned = true;
 	if (c != NULL)
 		conn_request_came(c);
-	if (c != NULL && (r->method & M_WRITES) != 0 && conn_is_abandoned(c))
+	if (c != NULL && (r->method & M_WRITES) != 0 && conn_is_abandoned(c)) {
+		log_info("http: dropped a write, because its client closed the "
+		    "connection while it waited");
 		reply_text(r, 408, "The request was not executed, because its "
 		    "connection was closed while it waited");
-	else if (c == NULL || conn_is_admitted(c))
+	} else if (c == NULL || conn_is_admitted(c))
 		r->apid->hooks->dispatch(r);
 	else {
 		r->keep_body = true;
