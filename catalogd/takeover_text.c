@@ -61,7 +61,7 @@ takeover_describe_wait(const struct takeover_decision *d, const char *data_dir)
 		break;
 	case WAIT_SUCCESSOR:
 		xasprintf(&text, "This server has given its vote to the one "
-		    "with the node ID %s, which does not lead yet.",
+		    "with the node ID %s, which is not the leader yet.",
 		    d->subject);
 		break;
 	case WAIT_SPENT:

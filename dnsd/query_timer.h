@@ -33,7 +33,7 @@ query_timer_start(struct query_timer *t)
 void query_timer_record(struct query_timer *, enum question_kind,
     uint64_t start_ns);
 
-/* Counts a query.  The kind is Q_FOREIGN unless it was answered at once. */
+/* Counts a query.  The kind is Q_FOREIGN unless the reply was immediate. */
 static inline void
 query_timer_stop(struct query_timer *t, enum question_kind kind,
     uint64_t start_ns)

@@ -188,7 +188,7 @@ struct gossipd {
 	bool			 leaving;
 	bool			 refused;	/* IMSG_REFUSE was sent */
 	bool			 has_log;	/* a server's Raft log */
-	bool			 consul_seen;	/* discod is yet to be told */
+	bool			 consul_seen;	/* not yet sent to discod */
 	struct strmap		 features;	/* tags that a follower copies */
 	bool			 features_new;	/* they are yet to be sent */
 	unsigned		 link_epoch[PROC_MAX]; /* counts links */

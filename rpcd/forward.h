@@ -58,7 +58,7 @@ void forward_relay_cancel(struct link_call *);
  * callback runs from within this.
  */
 void forward_fail_over(struct forward *);
-/* Drops catalogd's calls without callbacks, because it is away. */
+/* Drops catalogd's calls without their callbacks when catalogd is down. */
 void forward_cancel_all(struct forward *);
 
 /*

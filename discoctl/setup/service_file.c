@@ -24,7 +24,7 @@ service_file_dir(const struct local_agent *agent, const char *dir)
 	return str_or(dir, str_or(agent->config_dir, CONFIG_DIR));
 }
 
-/* Returns true if only root can change where this resolved path leads. */
+/* Returns true if only root can change what this resolved path refers to. */
 static bool
 is_stable(const char *path, uid_t owner)
 {

@@ -222,8 +222,8 @@ take(const struct provision *p, int data, int mine, const char *name,
 }
 
 /*
- * A server on a Consul server's directory begins with its state, unless it was
- * told what to begin with, or has a log.
+ * A server in a Consul server's data directory imports Consul's state, unless it
+ * has a log or the operator has named another source.
  */
 void
 takeover_find_state(struct config *c)

@@ -33,7 +33,7 @@ struct consul_log {
 	size_t			  nsegments;
 	const struct log_entry	 *entry;
 	size_t			  nentries;
-	/* Unless it is NULL, this gets each record that is carried out. */
+	/* Unless it is NULL, this gets each record that is applied. */
 	struct wbuf		 *records;
 };
 
