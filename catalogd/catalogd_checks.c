@@ -1,6 +1,6 @@
 /*
- * Messages to and from checkd, which runs this agent's checks and downloads the
- * keys of auth methods.
+ * Messages to and from checkd, which runs this agent's checks and sends the
+ * HTTP requests of a server.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/handlers.h"
-#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/core/http_client.h"
 
 /* ---- checks ---- */
 
@@ -79,29 +79,27 @@ catalogd_on_check_runs(struct catalogd *c, const struct imsg *im)
 	catalogd_wake(c);
 }
 
-/* ---- keys of auth methods ---- */
+/* ---- HTTP requests ---- */
 
 bool
-catalogd_fetch(uint32_t id, const char *url, const char *ca, void *arg)
+catalogd_fetch(uint32_t id, const struct msg_fetch *m, void *arg)
 {
-	struct catalogd		*c = arg;
-	struct ipc		*l = child_link(c->child, PROC_CHECKD);
-	const struct msg_fetch	 m = { (char *)(uintptr_t)url,
-				    (char *)(uintptr_t)ca };
+	struct catalogd	*c = arg;
+	struct ipc	*l = child_link(c->child, PROC_CHECKD);
 
 	if (l != NULL)
-		ipc_send_schema(l, IMSG_FETCH, id, &msg_fetch_schema, &m);
+		ipc_send_schema(l, IMSG_FETCH, id, &msg_fetch_schema, m);
 	return l != NULL;
 }
 
 void
 catalogd_on_fetched(struct catalogd *c, const struct imsg *im)
 {
-	char	*why = im->body[0] == 0 ? xmemdup_str(im->body + 1,
-		    im->len - 1) : NULL;
+	struct msg_fetched	 m;
 
+	if (!imsg_read(im, &msg_fetched_schema, &m))
+		return;
 	if (c->server != NULL)
-		server_fetched(c->server, im->id, why, im->body + 1,
-		    im->len - 1);
-	free(why);
+		server_fetched(c->server, im->id, &m);
+	schema_clear(&msg_fetched_schema, &m);
 }

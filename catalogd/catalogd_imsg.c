@@ -9,7 +9,7 @@
 #include "catalogd/external/externals.h"
 #include "catalogd/follower/voter.h"
 #include "catalogd/handlers.h"
-#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/core/http_client.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/takeover.h"
 #include "common/base/log.h"

@@ -62,7 +62,7 @@ void catalogd_send_checks(struct catalogd *);
 void catalogd_on_result(struct catalogd *, const struct imsg *);
 bool catalogd_ask_runs(const char *id, void *);
 void catalogd_on_check_runs(struct catalogd *, const struct imsg *);
-bool catalogd_fetch(uint32_t id, const char *url, const char *ca, void *);
+bool catalogd_fetch(uint32_t id, const struct msg_fetch *, void *);
 void catalogd_on_fetched(struct catalogd *, const struct imsg *);
 
 /* catalogd_conditions.c: the problems that catalogd finds by looking. */

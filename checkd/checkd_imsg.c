@@ -71,21 +71,12 @@ on_fetch(struct checkd *k, const struct imsg *m)
 }
 
 void
-checkd_fetched(uint32_t id, const char *error, const void *p, size_t len,
-    void *arg)
+checkd_fetched(uint32_t id, const struct msg_fetched *m, void *arg)
 {
 	struct checkd	*k = arg;
-	struct wbuf	 w;
 
-	wb_init(&w, 0);
-	wb_u8(&w, error == NULL);
-	if (error == NULL)
-		wb_bytes(&w, p, len);
-	else
-		wb_str(&w, error);
-	ipc_send(child_link(k->child, PROC_CATALOGD), IMSG_FETCHED, id, w.p,
-	    w.len, -1);
-	wb_free(&w);
+	ipc_send_schema(child_link(k->child, PROC_CATALOGD), IMSG_FETCHED, id,
+	    &msg_fetched_schema, m);
 }
 
 static void

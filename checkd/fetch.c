@@ -1,14 +1,13 @@
 /*
- * One GET for each document, on a connection of its own.
- *
- * Happy path: dial, ask, follow a few redirects, keep the body, tell.  Failures:
- * a URL that makes no sense, no connection, a certificate that is not trusted,
- * another status than 200, a body that is too long or breaks off, no time left.
+ * The HTTP client for catalogd.  Each request has a connection of its own, and
+ * the whole response is buffered.  Nothing here is logged, and no error quotes
+ * a header or a body, because they carry credentials.
  *
  * The end is always told by the deadline's timer, so nothing is freed while a
  * connection is in use.
  */
 #include <bsd/sys/queue.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,14 +18,15 @@
 #include "common/base/buf.h"
 
 #define REDIRECTS_MAX	3
-#define FETCHES_MAX	16	/* at once */
+#define FETCHES_MAX	128	/* at once; catalogd has a limit for each use */
 
 struct fetch {
 	LIST_ENTRY(fetch)	 entry;
 	struct fetches		*all;
 	uint32_t		 id;
 	struct net		 net;
-	struct trust		*own;		/* of the CA that was named */
+	struct msg_fetch	 request;
+	struct trust		*own;		/* or NULL for the system's */
 	char			*url;
 	struct target		 target;
 	unsigned		 redirects;
@@ -59,6 +59,7 @@ fetch_free(struct fetch *f)
 	target_clear(&f->target);
 	h1_clear(&f->answer);
 	wb_free(&f->body);
+	schema_clear(&msg_fetch_schema, &f->request);
 	free(f->url);
 	free(f->error);
 	free(f);
@@ -67,12 +68,17 @@ fetch_free(struct fetch *f)
 static void
 on_deadline(void *arg)
 {
-	struct fetch	*f = arg;
-	struct fetches	*all = f->all;
-	const char	*error = f->over ? f->error :
-	    "timed out waiting for a response";
+	struct fetch		*f = arg;
+	struct msg_fetched	 m = { 0 };
 
-	all->fn(f->id, error, f->body.p, f->body.len, all->arg);
+	if (!f->over)
+		f->error = xstrdup("timed out waiting for a response");
+	if ((m.error = f->error) == NULL) {
+		m.status = (uint64_t)f->answer.response.code;
+		m.status_line = f->answer.response.status;
+		m.body = (struct bytes){ f->body.p, f->body.len, true };
+	}
+	f->all->fn(f->id, &m, f->all->arg);
 	fetch_free(f);
 }
 
@@ -113,19 +119,21 @@ redirect(struct fetch *f)
 	free(next);
 }
 
+static bool
+may_redirect(const struct msg_fetch *m)
+{
+	return str_empty(m->method) && m->headers.n == 0 &&
+	    str_empty(m->body) && str_empty(m->cert);
+}
+
 static void
 answered(struct fetch *f)
 {
-	char	*why;
-
 	if (f->answer.response.code >= 301 && f->answer.response.code <= 308 &&
-	    !str_empty(f->answer.response.location))
+	    !str_empty(f->answer.response.location) &&
+	    may_redirect(&f->request))
 		redirect(f);
-	else if (f->answer.response.code != 200) {
-		xasprintf(&why, "the server responded with %s",
-		    f->answer.response.status);
-		over(f, why);
-	} else if (f->body.err)
+	else if (f->body.err)
 		over(f, xstrdup("the document is too long"));
 	else
 		over(f, NULL);
@@ -168,18 +176,30 @@ static void
 on_up(void *arg)
 {
 	struct fetch		*f = arg;
-	const struct field	 fields[] = {
-		{ "User-Agent", "disco" },
-		{ "Accept", "application/json" },
-		{ "Authorization", f->target.auth }
-	};
+	const struct msg_fetch	*m = &f->request;
+	struct field		*fields;
+	char			 length[24];
 	struct request		 r = {
-		.method = "GET", .authority = f->target.hostport,
-		.path = f->target.path, .fields = fields,
-		.nfields = NELEM(fields) - (f->target.auth == NULL)
+		.method = str_or(m->method, "GET"), .path = f->target.path,
+		.authority = f->target.hostport, .body = m->body,
+		.body_len = strlen(str_or(m->body, ""))
 	};
 
+	r.fields = fields = xcalloc(m->headers.n + 4, sizeof(*fields));
+	fields[r.nfields++] = (struct field){ "User-Agent", "disco" };
+	fields[r.nfields++] = (struct field){ "Accept", "application/json" };
+	if (f->target.auth != NULL)
+		fields[r.nfields++] =
+		    (struct field){ "Authorization", f->target.auth };
+	(void)snprintf(length, sizeof(length), "%zu", r.body_len);
+	if (r.body_len > 0 || strcmp(r.method, "GET") != 0)
+		fields[r.nfields++] =
+		    (struct field){ "Content-Length", length };
+	for (size_t i = 0; i < m->headers.n; i++)
+		fields[r.nfields++] = (struct field){ m->headers.item[i].key,
+		    str_or(m->headers.item[i].val, "") };
 	h1_request(&r, conn_output(f->conn));
+	free(fields);
 }
 
 static const struct conn_ops fetch_ops = { on_up, on_data, on_down };
@@ -189,11 +209,15 @@ static const struct conn_ops fetch_ops = { on_up, on_data, on_down };
 static void
 ask(struct fetch *f, const char *url)
 {
-	struct secure_options	 tls = { 0 };
+	struct secure_options	 tls = {
+		.server_name = f->redirects == 0 ? f->request.server_name : NULL,
+		.skip_verify = f->request.skip_verify
+	};
 	char			*err;
 
 	target_clear(&f->target);
-	if (target_url(url, "GET", &f->target, &err) == -1) {
+	if (target_url(url, str_or(f->request.method, "GET"), &f->target,
+	    &err) == -1) {
 		over(f, err);
 		return;
 	}
@@ -204,25 +228,40 @@ ask(struct fetch *f, const char *url)
 	f->conn = conn_start(&f->net, NULL, &f->target, &tls, &fetch_ops, f);
 }
 
+static bool
+is_well_formed(const struct msg_fetch *m)
+{
+	for (size_t i = 0; i < m->headers.n; i++)
+		if (!http_is_token(str_or(m->headers.item[i].key, "")) ||
+		    !http_is_field_value(str_or(m->headers.item[i].val, "")))
+			return false;
+	return http_is_token(str_or(m->method, "GET"));
+}
+
 void
 fetch_start(struct fetches *all, uint32_t id, const struct msg_fetch *m)
 {
-	struct conf_tls	 tls = { .ca = m->ca };
+	struct conf_tls	 tls = { .ca = m->ca, .cert = m->cert, .key = m->key };
+	uint64_t	 ms = m->timeout_ms > 0 ? m->timeout_ms : FETCH_MS;
 	struct fetch	*f = xcalloc(1, sizeof(*f));
 
 	f->all = all;
 	f->id = id;
 	f->net = all->net;
+	schema_copy(&msg_fetch_schema, &f->request, m);
 	wb_init(&f->body, FETCH_BYTES_MAX);
 	f->deadline = ev_timer_new(all->net.ev, on_deadline, f);
-	ev_timer_set(f->deadline, FETCH_MS);
+	ev_timer_set(f->deadline, ms < FETCH_MS_MAX ? ms : FETCH_MS_MAX);
 	LIST_INSERT_HEAD(&all->list, f, entry);
-	if (!str_empty(m->ca)) {
-		f->own = f->net.trust = trust_new(-1);
+	if (!str_empty(m->ca) || !str_empty(m->cert)) {
+		f->own = f->net.trust = trust_new_like(all->net.trust);
 		trust_configure(f->own, &tls);
 	}
 	if (++all->n > FETCHES_MAX)
-		over(f, xstrdup("too many downloads are in progress"));
+		over(f, xstrdup("too many requests are in progress"));
+	else if (!is_well_formed(m))
+		over(f, xstrdup("the method or a header of the request has "
+		    "an invalid character"));
 	else
 		ask(f, str_or(m->url, ""));
 }

@@ -1,5 +1,5 @@
 /*
- * Documents behind URLs, for catalogd, which may not connect to anything.
+ * HTTP requests on behalf of catalogd, which may not open connections.
  */
 #ifndef CHECKD_FETCH_H
 #define CHECKD_FETCH_H
@@ -8,12 +8,11 @@
 #include "common/types/msg.h"
 
 #define FETCH_BYTES_MAX	(512u << 10)	/* key sets have 2,000 to 20,000 */
-#define FETCH_MS	5000
+#define FETCH_MS	5000		/* unless the request has a timeout */
+#define FETCH_MS_MAX	60000
 
-/* error is NULL and the bytes are the document, or it says why there is none.
- * Never from within fetch_start(). */
-typedef void fetch_fn(uint32_t id, const char *error, const void *,
-    size_t, void *arg);
+/* Receives the result, which is borrowed.  Never runs within fetch_start(). */
+typedef void fetch_fn(uint32_t id, const struct msg_fetched *, void *arg);
 
 struct fetches;
 /* The net is copied; what the system trusts is taken. */

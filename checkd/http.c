@@ -156,27 +156,6 @@ fail_later(struct http_probe *p, char *text)
 
 /* ---- the request ---- */
 
-static bool
-is_token(const char *s)
-{
-	if (*s == '\0')
-		return false;
-	for (; *s != '\0'; s++)
-		if (*s <= ' ' || *s >= 127 ||
-		    strchr("()<>@,;:\\\"/[]?={}", *s) != NULL)
-			return false;
-	return true;
-}
-
-static bool
-is_value(const char *s)
-{
-	for (; *s != '\0'; s++)
-		if (((unsigned char)*s < ' ' && *s != '\t') || *s == 127)
-			return false;
-	return true;
-}
-
 /* After a redirect to another host what was meant for the first stays here. */
 static bool
 for_first_host_only(const char *name)
@@ -244,10 +223,10 @@ header_error(const struct strsmap *h)
 	size_t	 i, k, size = 0;
 
 	for (i = 0; i < h->n; i++) {
-		if (!is_token(h->item[i].key))
+		if (!http_is_token(h->item[i].key))
 			return "net/http: invalid header field name";
 		for (k = 0; k < h->item[i].val.n; k++) {
-			if (!is_value(h->item[i].val.item[k]))
+			if (!http_is_field_value(h->item[i].val.item[k]))
 				return "net/http: invalid header field value";
 			size += FIELD_OVERHEAD + strlen(h->item[i].key) +
 			    strlen(str_or(h->item[i].val.item[k], ""));
@@ -552,7 +531,7 @@ http_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	tail_init(&p->body, output_max);
 	p->deadline = ev_timer_new(pr->net.ev, on_deadline, p);
 	ev_timer_set(p->deadline, probe_timeout_ms(c));
-	if (is_token(p->method))
+	if (http_is_token(p->method))
 		request(p, c->target);
 	else {
 		xasprintf(&text, "net/http: invalid method \"%s\"", p->method);

@@ -2,6 +2,7 @@
  * Certificates.  A bundle costs 16 ms and a megabyte to read, so it is read
  * when the first probe needs it, once for all.
  */
+#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
@@ -33,6 +34,13 @@ trust_new(int ca_fd)
 	t->ca_fd = ca_fd;
 	t->min_version = TLS1_VERSION;
 	return t;
+}
+
+struct trust *
+trust_new_like(const struct trust *t)
+{
+	return trust_new(t->ca_fd == -1 ? -1 :
+	    fcntl(t->ca_fd, F_DUPFD_CLOEXEC, 0));
 }
 
 static void

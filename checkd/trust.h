@@ -13,6 +13,8 @@ struct trust;
 
 /* ca_fd: a bundle in PEM, read when first needed; or -1.  Taken. */
 struct trust *trust_new(int ca_fd);
+/* Returns a new one without a configuration that has the same bundle. */
+struct trust *trust_new_like(const struct trust *);
 void trust_free(struct trust *);
 /* The agent's own; empty: the system's.  What was made before is made anew. */
 void trust_configure(struct trust *, const struct conf_tls *);

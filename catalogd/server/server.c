@@ -26,6 +26,7 @@
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/history_log.h"
+#include "catalogd/server/core/http_client.h"
 #include "catalogd/server/core/index_time.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
@@ -135,7 +136,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	r.error = a.error;
 	if (r.body.p == NULL)
 		wb_init_in(&r.body, brief, sizeof(brief));
-	c = tag;
+	r.call = c = tag;
 	if (r.error != NULL && c->how->refused != NULL && c->acl != NULL)
 		c->how->refused(srv, c->acl, &r);
 	if (r.error == NULL && c->how->done != NULL && c->fn != NULL)
@@ -471,6 +472,7 @@ server_free(struct server *srv)
 	lease_check_free(srv);
 	virtual_calls_free(srv);
 	key_sets_free(srv);
+	http_client_free(srv);
 	snapshot_free(srv);
 	coordinate_free(srv);
 	told_free(srv);

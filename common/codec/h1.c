@@ -14,6 +14,27 @@
 
 static const char	malformed[] = "malformed HTTP response";
 
+bool
+http_is_token(const char *s)
+{
+	if (*s == '\0')
+		return false;
+	for (; *s != '\0'; s++)
+		if (*s <= ' ' || *s >= 127 ||
+		    strchr("()<>@,;:\\\"/[]?={}", *s) != NULL)
+			return false;
+	return true;
+}
+
+bool
+http_is_field_value(const char *s)
+{
+	for (; *s != '\0'; s++)
+		if (((unsigned char)*s < ' ' && *s != '\t') || *s == 127)
+			return false;
+	return true;
+}
+
 void
 h1_request(const struct request *r, struct wbuf *out)
 {

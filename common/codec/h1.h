@@ -30,6 +30,9 @@ struct h1 {
 	void		*field_arg;
 };
 
+/* Return true if the text is a valid method or field name, or field value. */
+bool http_is_token(const char *);
+bool http_is_field_value(const char *);
 /* Appends a request that asks the server to close the connection afterwards. */
 void h1_request(const struct request *, struct wbuf *out);
 

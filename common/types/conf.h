@@ -182,7 +182,10 @@ SCHEMA_DECLARE(conf_acl, CONF_ACL_)
 	F(T, BOOL, , for_agents, "for_agents", 0, NULL) /* allow_tls */ \
 	F(T, STRS, , allow_dns, "allow_dns", 0, NULL) /* allow_dns_san */ \
 	F(T, STRS, , allow_ip, "allow_ip", 0, NULL) /* allow_ip_san */	\
+	F(T, STR, , provider, "provider", 0, NULL) /* of a new CA */	\
 	F(T, ANY, , config, "config", S_SECRET, NULL) /* of a new CA */	\
+	F(T, STRMAP, , files, "files", S_SECRET, NULL) /* that config names:	\
+					their contents, by path */	\
 	F(T, STR, , cluster, "cluster", 0, NULL) /* its ID; NULL: random */ \
 	F(T, STR, , manual_roots, "manual_roots", 0, NULL) /* ca_file */ \
 	F(T, BOOL, , verify_name, "verify_name", 0, NULL)

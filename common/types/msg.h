@@ -69,11 +69,32 @@ SCHEMA_DECLARE(msg_socket, MSG_SOCKET)
 						     that the caller has */
 SCHEMA_DECLARE(msg_call, MSG_CALL)
 
-/* FETCH: a document behind a URL.  ca: in PEM, unset: the system's. */
+/*
+ * FETCH: an HTTP request.  The default method is GET.  ca, cert and key are in
+ * PEM, and without ca the system's trust store is used.  Only a request that
+ * has no method, headers, body or cert follows redirects, so those never reach
+ * another URL.  The caller sets Content-Type.
+ */
 #define MSG_FETCH(F, T)							\
 	F(T, STR, , url, "url", 0, NULL)				\
-	F(T, STR, , ca, "ca", S_OPT, NULL)
+	F(T, STR, , method, "method", S_OPT, NULL)			\
+	F(T, STRMAP, , headers, "headers", S_OPT|S_SECRET, NULL)	\
+	F(T, STR, , body, "body", S_OPT|S_SECRET, NULL)			\
+	F(T, STR, , ca, "ca", S_OPT, NULL)				\
+	F(T, STR, , server_name, "server_name", S_OPT, NULL)		\
+	F(T, BOOL, , skip_verify, "skip_verify", S_OPT, NULL)		\
+	F(T, STR, , cert, "cert", S_OPT, NULL)				\
+	F(T, STR, , key, "key", S_OPT|S_SECRET, NULL)			\
+	F(T, UINT, , timeout_ms, "timeout_ms", S_OPT, NULL)
 SCHEMA_DECLARE(msg_fetch, MSG_FETCH)
+
+/* FETCHED: a response of any status, or the reason why there is none. */
+#define MSG_FETCHED(F, T)						\
+	F(T, STR, , error, "error", S_OPT, NULL)			\
+	F(T, UINT, , status, "status", 0, NULL)				\
+	F(T, STR, , status_line, "status_line", S_OPT, NULL) /* "200 OK" */ \
+	F(T, BYTES, , body, "body", S_OPT|S_SECRET, NULL)
+SCHEMA_DECLARE(msg_fetched, MSG_FETCHED)
 
 /*
  * ANSWER: then the body, unless the caller said that it knows this number.

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "catalogd/server/acl/auth_method.h"
-#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/core/http_client.h"
 #include "catalogd/server/acl/subject.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
@@ -26,7 +26,7 @@ struct place {
 	char		*pem;		/* of it, as JSON has it */
 };
 
-static bool	 fetch(uint32_t, const char *, const char *, void *);
+static bool	 fetch(uint32_t, const struct msg_fetch *, void *);
 
 static void
 enter(struct place *p)
@@ -603,20 +603,24 @@ on_site(void *arg)
 	const char *found = strstr(site.url, "https:") != NULL ? mixed : plain;
 	bool first = strstr(site.url, "/.well-known/") != NULL;
 	const char *text = first ? found : str_or(site.keys, "");
+	struct msg_fetched m = { .status = 200 };
 
 	(void)arg;
-	server_fetched(site.w->srv, site.id, site.keys == NULL ?
-	    "connection refused" : NULL, text, strlen(text));
+	bytes_set(&m.body, text, strlen(text));
+	if (site.keys == NULL)
+		m.error = xstrdup("connection refused");
+	server_fetched(site.w->srv, site.id, &m);
+	schema_clear(&msg_fetched_schema, &m);
 }
 
 static bool
-fetch(uint32_t id, const char *url, const char *ca, void *arg)
+fetch(uint32_t id, const struct msg_fetch *m, void *arg)
 {
 	(void)arg;
-	ck_assert_str_eq(ca, "");
+	ck_assert_str_eq(m->ca, "");
 	site.id = id;
 	site.n++;
-	(void)snprintf(site.url, sizeof(site.url), "%s", url);
+	(void)snprintf(site.url, sizeof(site.url), "%s", m->url);
 	if (site.silent)
 		ev_stop(site.w->ev);
 	else
@@ -773,7 +777,7 @@ START_TEST(waits_for_no_answer_that_cannot_come)
 	server_fetches_lost(p.w.srv);
 	await(&a);
 	ck_assert_str_eq(a.error, "Invalid Auth Method: error checking "
-	    "JWKSURL: checkd exited while fetching the keys");
+	    "JWKSURL: checkd exited during the request");
 	answer_clear(&a);
 	schema_clear(&acl_auth_method_schema, &req.method);
 	leave_site(&p);

@@ -24,9 +24,10 @@ struct world {
 	struct fetches	*fetches;
 	uint16_t	 port;
 	pid_t		 server;
+	struct msg_fetch request;	/* but for its URL */
 	uint32_t	 id;
 	char		*got;		/* "error: ..." or the document */
-	size_t		 len, n;
+	size_t		 n;
 };
 
 /* ---- the server ---- */
@@ -44,7 +45,7 @@ static const struct { const char *path, *answer; } answers[] = {
 };
 
 static void
-respond(int fd, const char *path)
+respond(int fd, const char *path, const char *request)
 {
 	char *text = NULL;
 
@@ -54,6 +55,8 @@ respond(int fd, const char *path)
 	if (strcmp(path, "/long") == 0)
 		xasprintf(&text, "HTTP/1.1 200 OK\r\nContent-Length: %u\r\n\r\n"
 		    "%0*d", LONG, (int)LONG, 1);
+	if (strcmp(path, "/echo") == 0)
+		xasprintf(&text, "HTTP/1.1 200 OK\r\n\r\n%s", request);
 	if (text != NULL)
 		(void)!write(fd, text, strlen(text));
 	free(text);
@@ -72,8 +75,8 @@ serve(int fd)
 			_exit(1);
 		n = read(c, head, sizeof(head) - 1);
 		head[n > 0 ? n : 0] = '\0';
-		if (sscanf(head, "GET %255s", path) == 1)
-			respond(c, path);
+		if (sscanf(head, "%*s %255s", path) == 1)
+			respond(c, path, head);
 		close(c);
 	}
 }
@@ -81,18 +84,19 @@ serve(int fd)
 /* ---- the world ---- */
 
 static void
-on_fetched(uint32_t id, const char *error, const void *p, size_t len, void *arg)
+on_fetched(uint32_t id, const struct msg_fetched *m, void *arg)
 {
 	struct world *w = arg;
 
 	free(w->got);
 	w->id = id;
-	w->len = len;
 	w->n++;
-	if (error != NULL)
-		xasprintf(&w->got, "error: %s", error);
+	if (m->error != NULL)
+		xasprintf(&w->got, "error: %s", m->error);
+	else if (m->status != 200)
+		xasprintf(&w->got, "status %s", m->status_line);
 	else
-		w->got = xmemdup_str(p, len);
+		w->got = xmemdup_str(m->body.p, m->body.n);
 	ev_stop(w->ev);
 }
 
@@ -132,13 +136,14 @@ leave(struct world *w)
 	poller_free(w->net.poller);
 	hosts_free(w->hosts);
 	ev_free(w->ev);
+	schema_clear(&msg_fetch_schema, &w->request);
 	free(w->got);
 }
 
 static void
 start(struct world *w, uint32_t id, const char *path)
 {
-	struct msg_fetch m = { 0 };
+	struct msg_fetch m = w->request;
 
 	if (path[0] == '/')
 		xasprintf(&m.url, "http://127.0.0.1:%u%s", w->port, path);
@@ -172,7 +177,7 @@ END_TEST
 START_TEST(says_why_there_is_none)
 {
 	static const struct { const char *url, *why; } all[] = {
-		{ "/none", "error: the server responded with 404 Not Found" },
+		{ "/none", "status 404 Not Found" },
 		{ "/loop", "error: too many redirects" },
 		{ "/long", "error: the document is too long" },
 		{ "/part", "error: " }, { "/hangup", "error: " },
@@ -203,5 +208,25 @@ START_TEST(tells_nothing_to_who_is_gone)
 }
 END_TEST
 
+START_TEST(sends_credentials_only_to_the_first_url)
+{
+	struct world w;
+
+	enter(&w);
+	strmap_put(&w.request.headers, "X-Token", "secret");
+	ck_assert_str_eq(fetched(&w, "/moved"), "status 302 Found");
+	w.request.method = xstrdup("POST");
+	w.request.body = xstrdup("{}");
+	ck_assert_ptr_eq(strstr(fetched(&w, "/echo"), "POST /echo "), w.got);
+	ck_assert_ptr_nonnull(strstr(w.got, "\r\nContent-Length: 2\r\n"
+	    "X-Token: secret\r\nConnection: close\r\n\r\n{}"));
+	strmap_put(&w.request.headers, "X-Token", "secret\r\nHost: other");
+	ck_assert_str_eq(fetched(&w, "/echo"), "error: the method or a header "
+	    "of the request has an invalid character");
+	leave(&w);
+}
+END_TEST
+
 UNIT_MAIN("checkd_fetch", gets_a_document_also_from_where_it_moved,
-    says_why_there_is_none, tells_nothing_to_who_is_gone)
+    says_why_there_is_none, tells_nothing_to_who_is_gone,
+    sends_credentials_only_to_the_first_url)

@@ -16,6 +16,7 @@
 #include "catalogd/server/acl/auth_method.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/core/call.h"
+#include "catalogd/server/core/http_client.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
 #include "common/base/url_redact.h"
@@ -28,10 +29,11 @@
 
 struct key_set {
 	TAILQ_ENTRY(key_set)	 entry;		/* the latest first */
+	struct server		*srv;
 	char			*url, *ca;
 	bool			 discovers;	/* the URL is a provider's */
 	bool			 first;		/* the document that comes */
-	uint32_t		 id;		/* of the fetch, or 0 */
+	struct http_call	*call;		/* in progress, or NULL */
 	uint64_t		 at_ms;		/* when the last one ended */
 	uint64_t		 renewed_ms;	/* when newer keys were wanted */
 	uint64_t		 expires_ms;	/* when keys must be dropped */
@@ -42,7 +44,6 @@ TAILQ_HEAD(key_sets_list, key_set);
 struct key_sets {
 	struct key_sets_list	 list;
 	size_t			 n;
-	uint32_t		 last_id;
 };
 
 static void
@@ -50,6 +51,7 @@ drop(struct key_sets *all, struct key_set *s)
 {
 	TAILQ_REMOVE(&all->list, s, entry);
 	all->n--;
+	http_call_cancel(s->call);
 	jwt_keys_free(s->keys);
 	free(s->url);
 	free(s->ca);
@@ -89,6 +91,7 @@ get(struct server *srv, const struct jwt_config *c)
 	if (all->n == KEY_SETS_MAX)
 		drop(all, TAILQ_LAST(&all->list, key_sets_list));
 	s = xcalloc(1, sizeof(*s));
+	s->srv = srv;
 	s->url = xstrdup(url);
 	s->ca = xstrdup(ca);
 	s->discovers = str_empty(c->keys_url);
@@ -107,7 +110,6 @@ ended(struct server *srv, struct key_set *s, char *error)
 
 	free(s->error);
 	s->error = error;
-	s->id = 0;
 	s->at_ms = ev_now(srv->ev);
 	if (error != NULL) {
 		url = url_shown(s->url);
@@ -118,34 +120,32 @@ ended(struct server *srv, struct key_set *s, char *error)
 	calls_requeue(srv, CALL_HELD);
 }
 
-static bool
+static http_call_fn	 on_response;
+
+/* Returns NULL, or the reason why the request was not sent. */
+static const char *
 fetch(struct server *srv, struct key_set *s, const char *url)
 {
-	uint32_t id = ++srv->key_sets->last_id;
+	struct msg_fetch m = { .url = (char *)(uintptr_t)url, .ca = s->ca };
+	const char *why = NULL;
 
-	if (id == 0)
-		id = ++srv->key_sets->last_id;
-	if (srv->env.fetch == NULL ||
-	    !srv->env.fetch(id, url, s->ca, srv->env.arg))
-		return false;
-	s->id = id;
-	return true;
+	s->call = http_call_start(srv, HTTP_JWT_KEYS, &m, on_response, s, &why);
+	return why;
 }
 
 static void
 begin(struct server *srv, struct key_set *s)
 {
 	size_t n = strlen(s->url);
+	const char *why;
 	char *url;
 
 	if (s->discovers && s->url[n - 1] == '/')
 		n--;
 	xasprintf(&url, "%.*s%s", (int)n, s->url, s->discovers ? WHERE : "");
 	s->first = s->discovers;
-	if (!fetch(srv, s, url)) {
-		free(s->error);
-		s->error =
-		    xstrdup("checkd, which fetches the keys, is not running");
+	if ((why = fetch(srv, s, url)) != NULL) {
+		str_set(&s->error, why);
 		s->at_ms = ev_now(srv->ev);
 	}
 	free(url);
@@ -163,7 +163,7 @@ discovered(struct server *srv, struct key_set *s, const void *p, size_t len)
 {
 	char why[256], *error = NULL;
 	struct json *j = json_parse(p, len, why, sizeof(why));
-	const char *issuer;
+	const char *issuer, *unsent;
 
 	if (j == NULL)
 		xasprintf(&error, "invalid OIDC discovery document: %s", why);
@@ -174,9 +174,8 @@ discovered(struct server *srv, struct key_set *s, const void *p, size_t len)
 	else if (is_https(s->url) && !is_https(json_text(j, "jwks_uri")))
 		error = xstrdup("the provider uses HTTPS, but the jwks_uri in "
 		    "its discovery document does not");
-	else if (!fetch(srv, s, json_text(j, "jwks_uri")))
-		error =
-		    xstrdup("checkd, which fetches the keys, is not running");
+	else if ((unsent = fetch(srv, s, json_text(j, "jwks_uri"))) != NULL)
+		error = xstrdup(unsent);
 	json_free(j);
 	if (error != NULL)
 		ended(srv, s, error);
@@ -198,38 +197,25 @@ arrived(struct server *srv, struct key_set *s, const void *p, size_t len)
 	ended(srv, s, error);
 }
 
-void
-server_fetched(struct server *srv, uint32_t id, const char *error,
-    const void *p, size_t len)
+static void
+on_response(const struct msg_fetched *m, void *arg)
 {
-	struct key_set *s = NULL;
+	struct key_set *s = arg;
+	const void *body = m->body.n > 0 ? (const void *)m->body.p : "";
+	char *error;
 
-	if (srv->key_sets != NULL)
-		TAILQ_FOREACH(s, &srv->key_sets->list, entry)
-			if (s->id == id)
-				break;
-	if (s == NULL)
-		return;
-	if (error != NULL)
-		ended(srv, s, xstrdup(error));
-	else if (s->first) {
+	s->call = NULL;
+	if (m->error != NULL)
+		ended(s->srv, s, xstrdup(m->error));
+	else if (m->status != 200) {
+		xasprintf(&error, "the server responded with %s",
+		    str_or(m->status_line, ""));
+		ended(s->srv, s, error);
+	} else if (s->first) {
 		s->first = false;
-		discovered(srv, s, p, len);
+		discovered(s->srv, s, body, m->body.n);
 	} else
-		arrived(srv, s, p, len);
-}
-
-void
-server_fetches_lost(struct server *srv)
-{
-	struct key_set *s;
-
-	if (srv->key_sets == NULL)
-		return;
-	TAILQ_FOREACH(s, &srv->key_sets->list, entry)
-		if (s->id != 0)
-			ended(srv, s,
-			    xstrdup("checkd exited while fetching the keys"));
+		arrived(s->srv, s, body, m->body.n);
 }
 
 /* ---- for logins ---- */
@@ -244,12 +230,12 @@ key_set_find(struct server *srv, const struct jwt_config *c, uint64_t now_ms,
 		jwt_keys_free(s->keys);
 		s->keys = NULL;
 	}
-	if (s->keys == NULL && s->id == 0 && (s->error == NULL ||
+	if (s->keys == NULL && s->call == NULL && (s->error == NULL ||
 	    now_ms - s->at_ms >= RETRY_MS))
 		begin(srv, s);
 	*keys = s->keys;
 	*why = s->error;
-	return s->keys != NULL ? KEYS_KEPT : s->id != 0 ? KEYS_COMING :
+	return s->keys != NULL ? KEYS_KEPT : s->call != NULL ? KEYS_COMING :
 	    KEYS_FAILED;
 }
 
@@ -258,10 +244,10 @@ key_set_renew(struct server *srv, const struct jwt_config *c)
 {
 	struct key_set *s = get(srv, c);
 
-	if (s->id == 0 && (s->renewed_ms == 0 ||
+	if (s->call == NULL && (s->renewed_ms == 0 ||
 	    ev_now(srv->ev) - s->renewed_ms >= RENEW_MS)) {
 		s->renewed_ms = ev_now(srv->ev);
 		begin(srv, s);
 	}
-	return s->id != 0;
+	return s->call != NULL;
 }

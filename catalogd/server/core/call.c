@@ -43,6 +43,8 @@ call_free(struct server_call *c)
 	free(c->payer);
 	if (c->failover != NULL)
 		c->failover_free(c->failover);
+	if (c->job != NULL)
+		c->job_free(c->job);
 	free(c->last_error);
 	shared_drop(c->result);
 	call_forget_request(c);

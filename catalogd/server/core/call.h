@@ -103,6 +103,10 @@ struct server_call {
 	/* The state of a method's failover() hook, and its destructor. */
 	void			*failover;
 	void			(*failover_free)(void *);
+
+	/* The state that write() keeps between its runs; see reply.h. */
+	void			*job;
+	void			(*job_free)(void *);
 };
 TAILQ_HEAD(server_calls, server_call);
 

@@ -467,6 +467,7 @@ run_write(struct server_call *c, struct reply *r)
 		return;
 	wb_init_in(&entry, room, sizeof(room));
 	quota_release(&c->reserved);
+	r->call = c;
 	c->how->write(srv, c->req, &entry, r);
 	c->reserved = quota_take_reservations(srv);
 	if (entry.len > 0) {
@@ -476,7 +477,13 @@ run_write(struct server_call *c, struct reply *r)
 	}
 	if (r->error == NULL && entry.len > REPLICA_ENTRY_MAX)
 		reply_error(r, "request too large");
-	if (r->later != NULL)
+	if (r->waits) {
+		reply_clear(r);
+		/* The method may have changed the decoded request. */
+		call_forget_request(c);
+		schema_clear(&query_head_schema, &c->head);
+		call_move(c, CALL_HELD);
+	} else if (r->later != NULL)
 		call_postpone(c, r->later);
 	else if (r->error != NULL || entry.len == 0 ||
 	    !entry_admit(srv, &entry, r))

@@ -58,12 +58,10 @@ struct server_env {
 	/* Requests a Raft connection.  The result goes to server_dialed(). */
 	void	(*dial)(uint32_t id, const char *address, void *arg);
 	/*
-	 * Optional.  Requests the document at a URL.  ca is in PEM, or "" for
-	 * the system's trust store.  The result goes to server_fetched().
-	 * Returns false if the process that fetches is down.
+	 * Optional.  Passes an HTTP request to checkd; see http_client.h.  The
+	 * result goes to server_fetched().  Returns false if checkd is down.
 	 */
-	bool	(*fetch)(uint32_t id, const char *url, const char *ca,
-		    void *arg);
+	bool	(*fetch)(uint32_t id, const struct msg_fetch *, void *arg);
 	/* Makes gossipd treat a failed member as one that left. */
 	void	(*force_leave)(const char *node, void *arg);
 	/*

@@ -18,6 +18,7 @@
 
 struct query_meta;
 struct schema;
+struct server_call;
 
 /* Replaces a secret that the caller may not see. */
 #define SECRET_HIDDEN		"<hidden>"
@@ -56,6 +57,7 @@ struct reply {
 	const struct listed *before;	/* the previous result of the same
 					   request, or NULL */
 	uint64_t	 delta_base;	/* that result's number, or 0 */
+	struct server_call *call;	/* write(), done(): for its job */
 
 	/* Outputs, owned by the reply. */
 	struct wbuf	 body;
@@ -71,6 +73,12 @@ struct reply {
 	bool		 failover;	/* read(): try other datacenters */
 	const char	*later;		/* hold the call and run it again; this
 					   static text is its timeout error */
+	/*
+	 * write(): the call's job is in progress.  The call is held without a
+	 * time limit, and the job must move it to CALL_QUEUED if it is in
+	 * CALL_HELD.  It can also run again before that.
+	 */
+	bool		 waits;
 };
 
 /* Copies a struct query_meta into the fields that start a read's result. */

@@ -120,6 +120,7 @@ struct server {
 	struct writers		*writers;	/* core/writers.c */
 	struct index_times	*index_times;	/* core/index_time.c */
 	struct told		*told;		/* core/history_log.c */
+	struct http_client	*http;		/* core/http_client.c */
 	struct reconciler	*reconciler;	/* cluster/reconcile.c */
 	struct membership	*membership;	/* cluster/autopilot.c */
 	struct acl_lead		*acl_lead;	/* acl/leader.c */
@@ -133,6 +134,7 @@ struct server {
 	struct seen_calls	*seen_calls;	/* rpc/virtual_calls.c */
 	struct ca_lead		*ca_lead;	/* ca/leader.c */
 	struct ca_follower	*ca_follower;	/* ca/secondary.c */
+	struct vault_logins	*vault_logins;	/* ca/vault_client.c */
 	struct subscriptions	*subscriptions;	/* stream/subscription.c */
 	struct listener		*listener;	/* stream/listener.c */
 	struct server_snapshot	*snapshot;	/* snapshot/snapshot.c */
