@@ -11,12 +11,17 @@
 #include "common/net/relay.h"
 
 #define HIGH	(256u << 10)	/* queued on a side: its source is paused */
+/* A side that has sent this much waits behind the others that have. */
+#define BURST	(256u << 10)
 #define TRANSIT_POLL_MAX_MS	1000
 
 struct side {
+	TAILQ_ENTRY(side) entry;	/* while it waits */
 	struct relay	*relay;
 	struct side	*other;
 	struct stream	*stream;	/* NULL: over */
+	size_t		 burst;		/* bytes since it last waited */
+	bool		 waits;
 	bool		 eof;		/* nothing more is relayed from it */
 	bool		 failed;	/* its queue will never be sent */
 };
@@ -40,14 +45,28 @@ TAILQ_HEAD(relay_list, relay);
 struct relays {
 	struct ev		*ev;
 	struct relay_list	 list;
+	TAILQ_HEAD(, side)	 waiting;
+	struct ev_timer		*next_turn;	/* NULL without relays_pace() */
+	struct ev_job		*job;
 	size_t			 n;
 	uint64_t		 still_ms;
 	bool			 owned;
 };
 
+static void
+side_end_wait(struct side *side)
+{
+	if (side->waits)
+		TAILQ_REMOVE(&side->relay->all->waiting, side, entry);
+	side->waits = false;
+	side->burst = 0;
+}
+
 void
 relay_free(struct relay *r)
 {
+	side_end_wait(&r->net);
+	side_end_wait(&r->local);
 	ev_timer_free(r->timer);
 	stream_free(r->net.stream);
 	stream_free(r->local.stream);
@@ -167,6 +186,49 @@ note_response(struct side *from, const char *error)
 	responded(error, r->arg);
 }
 
+static void
+side_resume(struct side *side)
+{
+	if (!side->waits && side_queued(side->other) <= side->relay->high)
+		stream_resume(side->stream);
+}
+
+/* A timer that sets itself would keep the loop from polling. */
+static void
+on_next_turn(void *arg)
+{
+	struct relays *all = arg;
+
+	ev_job_set(all->job);
+}
+
+static void
+resume_first(void *arg)
+{
+	struct relays	*all = arg;
+	struct side	*first = TAILQ_FIRST(&all->waiting);
+
+	if (first == NULL)
+		return;
+	side_end_wait(first);
+	stream_rested(first->stream);
+	side_resume(first);
+	if (!TAILQ_EMPTY(&all->waiting))
+		ev_timer_set(all->next_turn, 0);
+}
+
+static void
+side_charge(struct side *side, size_t n)
+{
+	struct relays *all = side->relay->all;
+
+	if (all->next_turn == NULL || (side->burst += n) < BURST)
+		return;
+	side->waits = true;
+	TAILQ_INSERT_TAIL(&all->waiting, side, entry);
+	ev_timer_set(all->next_turn, 0);
+}
+
 static size_t
 on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
@@ -175,7 +237,8 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 	note_response(from, NULL);
 	from->relay->moved = true;
 	stream_write(from->other->stream, p, n);
-	if (side_queued(from->other) > from->relay->high)
+	side_charge(from, n);
+	if (from->waits || side_queued(from->other) > from->relay->high)
 		stream_pause(s);
 	return n;
 }
@@ -189,7 +252,7 @@ on_drained(struct stream *s, void *arg)
 	if (relay_done(to->relay))
 		relay_close(to->relay);
 	else
-		stream_resume(to->other->stream);
+		side_resume(to->other);
 }
 
 static void
@@ -212,7 +275,7 @@ on_write_error(struct stream *s, void *arg)
 
 	(void)s;
 	to->failed = to->other->eof = true;
-	stream_resume(to->other->stream);
+	side_resume(to->other);
 	relay_review(to->relay);
 }
 
@@ -305,7 +368,15 @@ relays_new(struct ev *ev, uint64_t still_ms, bool owned)
 	all->still_ms = still_ms;
 	all->owned = owned;
 	TAILQ_INIT(&all->list);
+	TAILQ_INIT(&all->waiting);
 	return all;
+}
+
+void
+relays_pace(struct relays *all)
+{
+	all->next_turn = ev_timer_new(all->ev, on_next_turn, all);
+	all->job = ev_job_new(all->ev, resume_first, all);
 }
 
 void
@@ -315,6 +386,8 @@ relays_free(struct relays *all)
 		return;
 	while (!TAILQ_EMPTY(&all->list))
 		relay_free(TAILQ_FIRST(&all->list));
+	ev_timer_free(all->next_turn);
+	ev_job_free(all->job);
 	free(all);
 }
 

@@ -20,6 +20,11 @@ struct relay;
  * from a local end's end on.
  */
 struct relays *relays_new(struct ev *, uint64_t still_ms, bool owned);
+/*
+ * Keeps the turns of the event loop short.  A side pauses after each burst of
+ * data, and only one such side resumes in each turn, in the order of arrival.
+ */
+void relays_pace(struct relays *);
 void relays_free(struct relays *);	/* closes all; NULL is fine */
 /*
  * Takes both; whoever owned them hears no more of them.  What is queued for

@@ -508,6 +508,12 @@ stream_resume(struct stream *s)
 }
 
 void
+stream_rested(struct stream *s)
+{
+	s->reads = 0;
+}
+
+void
 stream_unread(struct stream *s, const void *p, size_t n)
 {
 	wb_bytes(&s->in, p, n);

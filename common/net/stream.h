@@ -84,6 +84,8 @@ bool stream_flushed(const struct stream *);
 bool stream_in_transit(const struct stream *);
 void stream_pause(struct stream *);	/* reads no more */
 void stream_resume(struct stream *);
+/* Records that the loop has polled since the last read, so no rest is due. */
+void stream_rested(struct stream *);
 /* What was read of it elsewhere, before it was given to us. */
 void stream_unread(struct stream *, const void *, size_t);
 /* Half-close once everything is sent. */

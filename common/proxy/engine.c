@@ -511,6 +511,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	TAILQ_INIT(&engine->sidecars);
 	engine->queue = handshakes_new(ev);
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
+	relays_pace(engine->relays);
 	engine->load.max_conns = max_conns;
 	engine->conns = limit_new(LIMIT_proxy_connections, max_conns);
 	engine->handshakes = limit_new(LIMIT_proxy_handshakes, max_conns);

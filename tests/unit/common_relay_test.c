@@ -199,7 +199,58 @@ START_TEST(relay_waits_until_a_half_close_is_sent)
 }
 END_TEST
 
+#define BUSY	32
+#define TURNS	256
+
+struct crowd {
+	struct world	 w;
+	int		 in[BUSY], out[BUSY];
+	size_t		 received[BUSY];
+	unsigned	 turns;
+};
+
+/* Keeps every relay supplied, and takes all that it has sent. */
+static void
+feed_crowd(void *arg)
+{
+	static char	 block[65536];
+	struct crowd	*c = arg;
+	ssize_t		 n;
+
+	for (size_t i = 0; i < BUSY; i++) {
+		(void)send(c->in[i], block, sizeof(block), 0);
+		while ((n = recv(c->out[i], block, sizeof(block), 0)) > 0)
+			c->received[i] += (size_t)n;
+	}
+	if (++c->turns == TURNS)
+		ev_stop(c->w.ev);
+}
+
+START_TEST(busy_relays_share_one_burst_for_each_turn)
+{
+	const size_t	 burst = 256 << 10, share = burst * TURNS / BUSY;
+	struct crowd	 c = { .w.ev = ev_new() };
+	struct relays	*all = relays_new(c.w.ev, UNIT_HANG_MS, true);
+
+	relays_pace(all);
+	for (size_t i = 0; i < BUSY; i++)
+		(void)relay_join(all, make_end(&c.w, &c.in[i]),
+		    make_end(&c.w, &c.out[i]));
+	ev_after(c.w.ev, feed_crowd, &c);
+	ev_run(c.w.ev);
+	for (size_t i = 0; i < BUSY; i++) {
+		ck_assert_uint_gt(c.received[i], share / 2);
+		ck_assert_uint_le(c.received[i], share + 2 * burst);
+		close(c.in[i]);
+		close(c.out[i]);
+	}
+	relays_free(all);
+	ev_free(c.w.ev);
+}
+END_TEST
+
 UNIT_MAIN("common_relay",
+    busy_relays_share_one_burst_for_each_turn,
     relay_waits_until_a_half_close_is_sent,
     limit_bounds_what_waits_for_a_slow_reader,
     response_outlives_a_failed_write,
