@@ -18,9 +18,11 @@
 
 #define GRPC_HEALTH_PATH	"/grpc.health.v1.Health/Check"
 #define SCHEME			"http://"
-/* These two keep the state of a sidecar small. */
+/* These keep the state of a sidecar small. */
 #define CHECK_PATH_MAX		256
 #define CALLERS_MAX		32
+#define HEADERS_MAX		16
+#define HEADER_NAME_MAX		128
 
 /* The state of reviewing one proxy's exposed checks. */
 struct review {
@@ -156,6 +158,20 @@ add_callers(const struct agent *a, struct strs *callers)
 			strs_add(callers, own->item[i]);
 }
 
+/* The values can be secret, and everyone who can read the proxy sees these. */
+static void
+add_headers(const struct local_check *c, struct strs *names)
+{
+	const char *name;
+
+	for (size_t i = 0; i < c->def.header.n && names->n < HEADERS_MAX; i++) {
+		name = c->def.header.item[i].key;
+		if (strlen(name) <= HEADER_NAME_MAX &&
+		    gate_field_needs_listing(name))
+			strs_add(names, name);
+	}
+}
+
 static void
 expose_check(struct review *r, struct local_check *c)
 {
@@ -175,6 +191,7 @@ expose_check(struct review *r, struct local_check *c)
 		path.protocol = xstrdup(grpc ? "http2" : "http");
 		path.parsed_from_check = true;
 		add_callers(r->agent, &path.callers);
+		add_headers(c, &path.headers);
 		schema_encode(&check_path_schema, &path, &r->paths);
 		r->npaths++;
 		r->taken[port] = c->exposed_seen = true;

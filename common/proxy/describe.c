@@ -261,12 +261,19 @@ with_port(const char *address, int64_t port)
 	return literal_address(host, port != 0 ? port : old);
 }
 
+static void
+copy_strings(const struct json *list, struct strs *to)
+{
+	for (const struct json *item = list != NULL ? list->child : NULL;
+	    item != NULL; item = item->next)
+		strs_add(to, str_or(item->str, ""));
+}
+
 /* A path uses the hosts of the public port and of the application. */
 static void
 add_exposed(const struct json *given, struct sidecar *sidecar,
     struct strs *problems)
 {
-	const struct json	*callers = json_get(given, "Callers");
 	const char		*why = NULL;
 	struct sidecar_exposed	 e = {
 		.path = xstrdup(json_text(given, "Path")),
@@ -290,9 +297,8 @@ add_exposed(const struct json *given, struct sidecar *sidecar,
 		schema_clear(&sidecar_exposed_schema, &e);
 		return;
 	}
-	for (const struct json *ip = callers != NULL ? callers->child : NULL;
-	    ip != NULL; ip = ip->next)
-		strs_add(&e.callers, str_or(ip->str, ""));
+	copy_strings(json_get(given, "Callers"), &e.callers);
+	copy_strings(json_get(given, "Headers"), &e.headers);
 	memcpy(VEC_ADD(&sidecar->exposed), &e, sizeof(e));
 }
 

@@ -130,6 +130,7 @@ on_caller_data(struct stream *stream, const uint8_t *p, size_t n, void *arg)
 			return n;
 		}
 		conn->gate = gate_new(exposed->path, exposed->http2, p);
+		strs_copy(&conn->gate->listed, &exposed->headers);
 	}
 	conn->gate->ops->from_caller(conn->gate, p, n);
 	pump(conn);

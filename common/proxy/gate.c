@@ -30,6 +30,7 @@ gate_free(struct gate *gate)
 	gate->ops->clear(gate);
 	wb_free(&gate->to_caller);
 	wb_free(&gate->to_app);
+	strs_clear(&gate->listed);
 	free(gate->path);
 	free(gate);
 }

@@ -8,6 +8,7 @@
 #define COMMON_PROXY_GATE_H
 
 #include "common/base/buf.h"
+#include "common/schema/schema.h"
 
 /* These limit a request.  A response can have any length. */
 #define GATE_HEAD_MAX	(16U << 10)
@@ -28,6 +29,8 @@ enum gate_status {
 struct gate {
 	const struct gate_ops	*ops;
 	char			*path;
+	/* The owner can add names; see gate_field_needs_listing(). */
+	struct strs		 listed;
 	struct wbuf		 to_caller, to_app;
 	bool			 done;		/* The response is complete. */
 };

@@ -86,7 +86,7 @@ read_field(struct gate_h1 *g, char *line)
 		return GATE_LENGTH_REQUIRED;
 	if (strcasecmp(name, "content-length") == 0)
 		return read_length(g, line);
-	if (!gate_drops_field(name))
+	if (!gate_drops_field(&g->gate, name))
 		wb_printf(&g->request, "%s: %s\r\n", name, line);
 	return GATE_PASSES;
 }

@@ -214,7 +214,7 @@ on_caller_field(nghttp2_session *session, const nghttp2_frame *frame,
 	if (frame->hd.stream_id != g->caller_id)
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	if (frame->headers.cat != NGHTTP2_HCAT_REQUEST || g->request.ended ||
-	    gate_drops_field(key))
+	    gate_drops_field(&g->gate, key))
 		return 0;
 	if (!gate_field_is_valid(key, text))
 		refuse(g, GATE_BAD_REQUEST);

@@ -71,12 +71,17 @@ gate_field_is_valid(const char *name, const char *value)
 	return *name != '\0' && consists_of(name, ALNUM "!#$%&'*+-.^_`|~");
 }
 
-/*
- * These fields change the framing, the protocol or the path.  Some servers read
- * an underscore in a name as a hyphen.
- */
+/* Some servers read an underscore in a name as a hyphen. */
 bool
-gate_drops_field(const char *name)
+gate_field_needs_listing(const char *name)
+{
+	return strchr(name, '_') != NULL ||
+	    strncasecmp(name, FORWARDED, strlen(FORWARDED)) == 0;
+}
+
+/* These fields change the framing, the protocol or the path. */
+bool
+gate_drops_field(const struct gate *gate, const char *name)
 {
 	static const char *const names[] = {
 		"connection", "content-length", "expect", "http2-settings",
@@ -87,6 +92,6 @@ gate_drops_field(const char *name)
 	for (size_t i = 0; i < NELEM(names); i++)
 		if (strcasecmp(name, names[i]) == 0)
 			return true;
-	return strchr(name, '_') != NULL ||
-	    strncasecmp(name, FORWARDED, strlen(FORWARDED)) == 0;
+	return gate_field_needs_listing(name) &&
+	    !strs_has_nocase(&gate->listed, name);
 }

@@ -16,7 +16,9 @@ enum gate_status gate_judge(const char *path, const char *method,
     const char *target, bool has_body);
 /* Returns false if a header field makes the whole request invalid. */
 bool gate_field_is_valid(const char *name, const char *value);
+/* Returns true if a field passes only a gate that lists its name. */
+bool gate_field_needs_listing(const char *name);
 /* Returns true if the application must not see a field of this name. */
-bool gate_drops_field(const char *name);
+bool gate_drops_field(const struct gate *, const char *name);
 
 #endif

@@ -19,9 +19,13 @@
 	    "parsed_from_check")
 SCHEMA_DECLARE(expose_path, EXPOSE_PATH)
 
-/* The path of an exposed check.  Callers are the addresses of the agent. */
+/*
+ * The path of an exposed check.  Callers are the addresses of the agent, and
+ * Headers are the names of the check's fields that the proxy must not remove.
+ */
 #define CHECK_PATH(F, T)						\
 	EXPOSE_PATH(F, T)						\
+	F(T, STRS, , headers, "Headers", S_OPT, NULL)			\
 	F(T, STRS, , callers, "Callers", 0, NULL)
 SCHEMA_DECLARE(check_path, CHECK_PATH)
 

@@ -95,13 +95,15 @@ bool sidecar_address_is_file(const char *);
 
 /*
  * Requests for Path that arrive at Listen pass to the application at Target.  If
- * there are Callers, only those addresses and loopback may connect.
+ * there are Callers, only those addresses and loopback may connect.  Headers
+ * names the fields of a check that would otherwise be removed.
  */
 #define SIDECAR_EXPOSED(F, T)						\
 	F(T, STR, , listen, "Listen", 0, NULL)				\
 	F(T, STR, , path, "Path", 0, NULL)				\
 	F(T, STR, , target, "Target", 0, NULL)				\
 	F(T, BOOL, , http2, "HTTP2", 0, NULL)				\
+	F(T, STRS, , headers, "Headers", S_OPT, NULL)			\
 	F(T, STRS, , callers, "Callers", 0, NULL)
 SCHEMA_DECLARE(sidecar_exposed, SIDECAR_EXPOSED)
 
