@@ -42,7 +42,8 @@ def session(conn, name):
 
 
 def serve(port, name):
-    listener = socket.create_server(address(port))
+    family = socket.AF_INET6 if ":" in address(port)[0] else socket.AF_INET
+    listener = socket.create_server(address(port), family=family)
     while True:
         conn, _ = listener.accept()
         print("accepted", flush=True)

@@ -30,6 +30,9 @@ char *redirect_fault(const struct redirect *);
  */
 void redirect_rules(const struct redirect *, bool ipv6, const char *saved,
     struct wbuf *);
+/* The same for the table "filter" of IPv6; see ipv6_switch.h. */
+void redirect_ipv6_filter(const struct redirect *, const char *saved,
+    struct wbuf *);
 /* Writes the input that reverts applied, the result of redirect_rules(). */
 void redirect_undo(const char *applied, const char *saved, struct wbuf *);
 

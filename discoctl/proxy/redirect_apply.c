@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -125,6 +126,28 @@ restore(const struct redirect *r, const char *saved4, const char *saved6)
 	return why;
 }
 
+/* Only MeshDestinationsOnly needs these rules, and the sidecar warns then. */
+static void
+add_ipv6_filter(const struct redirect *r)
+{
+	static const char *const	 options[2] = { "--table=filter" };
+	struct wbuf			 w;
+	char				*saved, *rules, *why;
+
+	if ((why = run("ip6tables-save", options, "", &saved)) == NULL) {
+		wb_init(&w, 0);
+		redirect_ipv6_filter(r, saved, &w);
+		rules = wb_detach_str(&w);
+		why = run("ip6tables-restore", restore_options, rules, NULL);
+		free(rules);
+	}
+	if (why != NULL)
+		fprintf(stderr, "Warning: MeshDestinationsOnly cannot block "
+		    "IPv6: %s\n", why);
+	free(why);
+	free(saved);
+}
+
 static char *
 enter(const char *netns)
 {
@@ -154,6 +177,8 @@ redirect_apply(const struct redirect *r, const char *netns)
 		why = run("ip6tables-save", save_options, "", &saved6);
 	if (why == NULL)
 		why = restore(r, saved4, saved6);
+	if (why == NULL && has_ipv6)
+		add_ipv6_filter(r);
 	free(saved4);
 	free(saved6);
 	return why;

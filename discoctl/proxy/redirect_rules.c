@@ -9,12 +9,15 @@
 #include "common/base/util.h"
 #include "common/model/cidr.h"
 #include "common/proxy/describe.h"
+#include "discoctl/proxy/ipv6_switch.h"
 #include "discoctl/proxy/redirect.h"
 
 #define CHAIN_PREFIX	"CONSUL_"
 #define INBOUND		CHAIN_PREFIX "PROXY_INBOUND"
 #define OUTBOUND	CHAIN_PREFIX "PROXY_OUTPUT"
 #define DNS		CHAIN_PREFIX "DNS_REDIRECT"
+/* With this mask, the list has at most one entry, which matches any packet. */
+#define IPV6_FLAG	"-m recent --name disco_mesh_only --mask ::"
 #define DIGITS		"0123456789"
 #define LETTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
@@ -148,19 +151,25 @@ skip_user(const char *user, struct wbuf *out)
 }
 
 static void
-write_outbound(const struct redirect *r, struct wbuf *out)
+skip_outbound(const struct redirect *r, bool ipv6, struct wbuf *out)
 {
-	wb_str(out, ":" OUTBOUND " - [0:0]\n"
-	    "-A OUTPUT -p tcp -j " OUTBOUND "\n"
-	    "-A " OUTBOUND " -d 127.0.0.0/8 -j RETURN\n");
 	skip_user(r->proxy_uid, out);
 	for (size_t i = 0; i < r->skip_uids.n; i++)
 		skip_user(r->skip_uids.item[i], out);
 	skip_ports(OUTBOUND, &r->skip_outbound, out);
 	for (size_t i = 0; i < r->skip_networks.n; i++)
-		if (strchr(r->skip_networks.item[i], ':') == NULL)
+		if ((strchr(r->skip_networks.item[i], ':') != NULL) == ipv6)
 			wb_printf(out, "-A " OUTBOUND " -d %s -j RETURN\n",
 			    r->skip_networks.item[i]);
+}
+
+static void
+write_outbound(const struct redirect *r, struct wbuf *out)
+{
+	wb_str(out, ":" OUTBOUND " - [0:0]\n"
+	    "-A OUTPUT -p tcp -j " OUTBOUND "\n"
+	    "-A " OUTBOUND " -d 127.0.0.0/8 -j RETURN\n");
+	skip_outbound(r, false, out);
 	wb_printf(out, "-A " OUTBOUND " -p tcp -j REDIRECT --to-ports %" PRId64
 	    "\n", r->outbound_port != 0 ? r->outbound_port :
 	    SIDECAR_OUTBOUND_PORT);
@@ -246,6 +255,35 @@ redirect_rules(const struct redirect *r, bool ipv6, const char *saved,
 		write_outbound(r, out);
 	}
 	wb_str(out, "COMMIT\n");
+}
+
+static void
+write_switch(const struct redirect *r, int port, const char *action,
+    struct wbuf *out)
+{
+	wb_printf(out, "-A " OUTBOUND " -d ::1 -p udp --dport %d -m owner "
+	    "--uid-owner %s " IPV6_FLAG " %s -j DROP\n", port, r->proxy_uid,
+	    action);
+}
+
+/*
+ * The jump comes first, so that no rule of the host accepts a packet before it.
+ * The last packets of a closed socket have no owner, and may be the proxy's.
+ */
+void
+redirect_ipv6_filter(const struct redirect *r, const char *saved,
+    struct wbuf *out)
+{
+	wb_str(out, "*filter\n");
+	remove_ours(saved, out);
+	wb_str(out, ":" OUTBOUND " - [0:0]\n-I OUTPUT -j " OUTBOUND "\n");
+	write_switch(r, IPV6_SWITCH_BLOCK_PORT, "--set", out);
+	write_switch(r, IPV6_SWITCH_ALLOW_PORT, "--remove", out);
+	wb_str(out, "-A " OUTBOUND " -o lo -j RETURN\n"
+	    "-A " OUTBOUND " -m owner ! --socket-exists -j RETURN\n");
+	skip_outbound(r, true, out);
+	wb_str(out, "-A " OUTBOUND " -p tcp -m conntrack --ctdir ORIGINAL "
+	    IPV6_FLAG " --rcheck -j REJECT --reject-with tcp-reset\nCOMMIT\n");
 }
 
 void
