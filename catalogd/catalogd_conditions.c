@@ -286,7 +286,7 @@ check_paths(const struct sidecar_status *s)
 	wb_free(&empty);
 }
 
-/* Without proxyd, only a sidecar's check shows whether another proxy runs it. */
+/* Only a sidecar's check shows whether another proxy runs it. */
 static void
 check_other_proxies(const struct catalogd *c)
 {
@@ -298,7 +298,13 @@ check_other_proxies(const struct catalogd *c)
 		    strcmp(str_or(k->chk.status, ""), HEALTH_CRITICAL) != 0)
 			continue;
 		s = agent_service_find(c->agent, str_or(k->chk.service_id, ""));
-		if (s != NULL && sidecar_is_for_proxyd(&s->svc))
+		if (s == NULL || !str_equal(s->svc.kind, "connect-proxy"))
+			continue;
+		if (service_is_from_nomad(&s->svc))
+			condition_set(CONDITION_NOMAD_SIDECAR_DOWN,
+			    agent_owner_of(&s->svc), "The check of %s fails: %s",
+			    s->svc.id, str_or(k->chk.output, ""));
+		else if (c->sidecars == NULL && sidecar_is_for_proxyd(&s->svc))
 			condition_set(CONDITION_SIDECAR_NOT_RUNNING,
 			    agent_owner_of(&s->svc), "This agent was started "
 			    "without connect.proxyd, and the check of %s "
@@ -344,9 +350,8 @@ check_sidecars(const struct catalogd *c)
 
 	ports_each_conflict(c->agent->ports, on_conflict, NULL);
 	check_exposed(c);
-	if (c->sidecars == NULL)
-		check_other_proxies(c);
-	else
+	check_other_proxies(c);
+	if (c->sidecars != NULL)
 		check_transparent(c);
 	sidecars_status(c->sidecars, &status);
 	for (i = 0; i < status.sidecars.n; i++) {

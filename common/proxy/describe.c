@@ -317,7 +317,8 @@ describe_exposed(const struct expose *expose, struct sidecar *sidecar,
 bool
 service_is_from_nomad(const struct node_service *service)
 {
-	return strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) == 0;
+	return strncmp(str_or(service->id, ""), NOMAD_PREFIX,
+	    strlen(NOMAD_PREFIX)) == 0;
 }
 
 bool

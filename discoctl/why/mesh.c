@@ -154,9 +154,15 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		return;
 	note(d, OBSTACLE, "No instance of %s can take connections.",
 	    d->target->service);
-	note(d, REMARK, "A sidecar listens only if its agent was started with "
-	    "connect.proxyd and its token is valid. Run this command on its "
-	    "node to see its problems.");
+	if (service_is_from_nomad(&list->item->service))
+		note(d, REMARK, "Nomad runs these sidecars, so read the log of "
+		    "the task connect-proxy-%s. With ACLs, that task gets a "
+		    "token only if the block consul in Nomad's configuration "
+		    "has service_identity.", d->target->service);
+	else
+		note(d, REMARK, "A sidecar listens only if its agent was "
+		    "started with connect.proxyd and its token is valid. Run "
+		    "this command on its node to see its problems.");
 }
 
 static void
