@@ -105,7 +105,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 	static bool (*const	 take[])(struct fetch *, struct rbuf *) = {
 		[FEED_ROOTS] = take_roots, [FEED_LEAF] = take_leaf,
 		[FEED_INTENTIONS] = take_intentions, [FEED_CHAIN] = take_chain,
-		[FEED_QUERY] = take_query
+		[FEED_PROTOCOL] = take_chain, [FEED_QUERY] = take_query
 	};
 	struct fetch		*f = arg;
 	struct rbuf		 r;
@@ -192,7 +192,8 @@ fetch_chain(struct fetch *f, const struct feed_request *request)
 {
 	char			 tcp[] = "tcp";
 	struct chain_request	 query = {
-		.name = (char *)request->name, .protocol = tcp,
+		.name = (char *)request->name,
+		.protocol = request->kind == FEED_CHAIN ? tcp : NULL,
 		.compile_dc = (char *)request->datacenter
 	};
 
@@ -223,7 +224,8 @@ sidecar_fetch(const struct sidecar_env *env, struct feed *feed,
 	    const struct feed_request *) = {
 		[FEED_ROOTS] = fetch_roots, [FEED_LEAF] = fetch_leaf,
 		[FEED_INTENTIONS] = fetch_intentions,
-		[FEED_CHAIN] = fetch_chain, [FEED_QUERY] = fetch_query
+		[FEED_CHAIN] = fetch_chain, [FEED_PROTOCOL] = fetch_chain,
+		[FEED_QUERY] = fetch_query
 	};
 	struct fetch *f = xcalloc(1, sizeof(*f));
 

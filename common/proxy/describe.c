@@ -24,6 +24,7 @@
 #define DEFAULT_SOCKET_MODE "0666"	/* as open as a TCP port is */
 #define OCTAL		8
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
+#define PROTOCOL_MAX	16
 #define TIMEOUT_MAX_MS	(3600 * 1000)
 #define UPSTREAMS_MAX	256	/* each takes a descriptor and a list */
 
@@ -364,6 +365,10 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	    SIDECAR_HANDSHAKE_MS);
 	sidecar->target_ms = timeout_of(config, "local_connect_timeout_ms",
 	    SIDECAR_TARGET_MS);
+	sidecar->drain_ms = timeout_of(config, "drain_timeout_ms", 0);
+	if (*json_text(config, "protocol") != '\0')
+		sidecar->protocol = xstrndup(json_text(config, "protocol"),
+		    PROTOCOL_MAX);
 	describe_inbound(service, config, any_address, sidecar, problems);
 	for (upstream = list != NULL ? list->child : NULL; upstream != NULL;
 	    upstream = upstream->next)

@@ -42,7 +42,8 @@ follower_add_feed(struct follower *f, enum feed_kind kind,
 		feed->request.name = str_or(upstream->name, "");
 		feed->request.datacenter = str_or(upstream->datacenter, "");
 	}
-	if (kind == FEED_INTENTIONS || kind == FEED_CHAIN)
+	if (kind == FEED_INTENTIONS || kind == FEED_CHAIN ||
+	    kind == FEED_PROTOCOL)
 		source_join(feed, f->group);
 	else
 		follow_feed_start(feed, f->group);
@@ -180,6 +181,9 @@ follower_new(struct followers *group, const struct sidecar *settings,
 	follower_add_feed(f, FEED_LEAF, NULL, NULL);
 	if (!str_empty(settings->listen))
 		follower_add_feed(f, FEED_INTENTIONS, NULL, NULL);
+	if (!str_empty(settings->listen) && !str_empty(settings->target) &&
+	    str_empty(settings->protocol))
+		follower_add_feed(f, FEED_PROTOCOL, NULL, NULL);
 	for (i = 0; i < f->state.upstreams.n; i++)
 		add_upstream(f, &f->state.upstreams.item[i]);
 	destinations_start(f);

@@ -1,10 +1,10 @@
 /*
  * A follower keeps the state of one sidecar current.  It has one feed for each
- * of the service's certificate, its intentions, the discovery chain of every
- * upstream, and every target of those chains.  A group of followers shares the
- * feed of the CA's roots, and those with the same token share the requests for
- * intentions and chains.  The intentions of a service are in one table, which a
- * state names only if its own token has read them.
+ * of the service's certificate, intentions and protocol, the discovery chain of
+ * every upstream, and every target of those chains.  A group of followers shares
+ * the feed of the CA's roots, and those with the same token share the requests
+ * for intentions and chains.  The intentions of a service are in one table,
+ * which a state names only if its own token has read them.
  *
  * A feed repeats a blocking query by the rules of common/query/query_loop.h.
  * The owner makes the requests: catalogd by calls, and "discoctl connect proxy"
@@ -32,7 +32,8 @@ enum feed_kind {
 	FEED_INTENTIONS,	/* those that match it as their destination */
 	FEED_CHAIN,		/* the discovery chain of one, for TCP */
 	FEED_SERVICE,		/* the proxies and native instances of one */
-	FEED_QUERY,		/* the same of a prepared query; never blocks */
+	FEED_PROTOCOL,		/* the chain of one, only for its protocol */
+	FEED_QUERY,		/* instances of a prepared query; never blocks */
 	/* Only a transparent sidecar has these. */
 	FEED_POLICY,		/* the mesh entry, and the allowed callees */
 	FEED_ADDRESS		/* the service at an address; never blocks */

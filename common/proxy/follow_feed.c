@@ -23,6 +23,7 @@ static const struct query_pace paces[] = {
 	[FEED_INTENTIONS] = PACE(100, true),	/* a former leader can lag */
 	[FEED_CHAIN] = PACE(100, true),
 	[FEED_SERVICE] = PACE(100, true),
+	[FEED_PROTOCOL] = PACE(100, true),
 	[FEED_QUERY] = PACE(5000, true),
 	[FEED_POLICY] = PACE(100, true),
 	[FEED_ADDRESS] = PACE(60000, true)
@@ -34,6 +35,7 @@ static const char *const subjects[] = {
 	[FEED_INTENTIONS] = "the intentions of",
 	[FEED_CHAIN] = "the discovery chain of",
 	[FEED_SERVICE] = "the instances of",
+	[FEED_PROTOCOL] = "the protocol of",
 	[FEED_QUERY] = "the result of the prepared query",
 	[FEED_POLICY] = "the mesh entry and the destinations of",
 	[FEED_ADDRESS] = "the service with the virtual address"
@@ -248,13 +250,29 @@ feed_intentions(struct feed *feed, const struct indexed_intentions *list,
 		follower_mark_changed(user->follower);
 }
 
+static void
+set_protocol(struct source *source, const char *protocol)
+{
+	struct feed *user;
+
+	/* Most services have no entry, and that needs no report. */
+	if (str_equal(protocol, "tcp"))
+		protocol = NULL;
+	str_set(&source->protocol, protocol);
+	LIST_FOREACH(user, &source->users, user_entry)
+		follower_mark_changed(user->follower);
+}
+
 void
 feed_chain(struct feed *feed, const struct chain_response *response)
 {
 	if (!feed_accept(feed, response->index, response->history_id))
 		return;
 	feed->chainless = false;
-	source_resolve(feed->source, &response->chain);
+	if (feed->request.kind == FEED_PROTOCOL)
+		set_protocol(feed->source, response->chain.protocol);
+	else
+		source_resolve(feed->source, &response->chain);
 }
 
 void
@@ -384,6 +402,9 @@ feed_failed(struct feed *feed, const char *error)
 		query_loop_failed(&feed->loop);
 		feed_repeat(feed);
 	}
+	/* The sidecar works without it, and a service with a router has none. */
+	if (feed->request.kind == FEED_PROTOCOL)
+		return;
 	if (feed->request.kind == FEED_CHAIN)
 		chain_failed(feed, error);
 	else if (feed->request.kind == FEED_POLICY ||

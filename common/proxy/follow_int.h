@@ -68,6 +68,7 @@ struct source {
 	/* The name and the datacenter, and what a chain resolves them to. */
 	struct sidecar_upstream	 resolved;
 	struct intention_table	*table;		/* NULL for a chain */
+	char			*protocol;	/* of a FEED_PROTOCOL, or NULL */
 	uint64_t		 began_index;	/* table index at the request */
 	bool			 permitted;	/* It may use the table. */
 };

@@ -62,6 +62,17 @@ table_of(const struct follower *f)
 	return source->table->content.table;
 }
 
+static char *
+protocol_of(const struct follower *f)
+{
+	const struct feed *feed;
+
+	TAILQ_FOREACH(feed, &f->feeds, entry)
+		if (feed->request.kind == FEED_PROTOCOL)
+			return feed->source->protocol;
+	return f->state.protocol;
+}
+
 /*
  * The engine may still serve the state of an earlier follower, so a new deny
  * must not wait for the CA.
@@ -80,6 +91,7 @@ follower_report(struct follower *f)
 	else if (is_known(f, FEED_LEAF))
 		state.roots = f->group->roots;
 	state.intention_table = table_of(f);
+	state.protocol = protocol_of(f);
 	state.trust_domain = f->group->trust_domain;
 	state.peer_domains = f->group->peer_domains;
 	destinations_describe(f, &state);

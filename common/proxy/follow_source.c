@@ -109,10 +109,10 @@ source_join(struct feed *feed, struct followers *group)
 	feed->group = group;
 	feed->source = source;
 	LIST_INSERT_HEAD(&source->users, feed, user_entry);
-	if (feed->request.kind == FEED_INTENTIONS) {
+	if (feed->request.kind == FEED_INTENTIONS)
 		feed->follower->intentions = source;
+	if (feed->request.kind != FEED_CHAIN)
 		return;
-	}
 	feed->timer = ev_timer_new(group->ev, feed_on_resolved, feed);
 	if (source->resolved.targets.n > 0)
 		ev_timer_set(feed->timer, 0);
@@ -133,5 +133,6 @@ source_leave(struct feed *feed)
 	followers_release_targets(feed->group, &source->resolved.targets);
 	schema_clear(&sidecar_upstream_schema, &source->resolved);
 	crt_key_free(source->token);
+	free(source->protocol);
 	free(source);
 }

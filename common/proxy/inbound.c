@@ -2,6 +2,8 @@
  * Inbound connections of the proxy engine.  The caller is authorized during the
  * handshake, and the application is dialled only after the handshake.
  */
+#include <strings.h>
+
 #include "common/base/util.h"
 #include "common/net/handshakes.h"
 #include "common/proxy/engine_int.h"
@@ -154,8 +156,10 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 		.data = engine_conn_hold, .closed = on_caller_closed
 	};
 	struct engine			*engine = sidecar->engine;
+	const char			*protocol;
 	struct engine_conn		*conn;
 
+	protocol = str_or(sidecar->state.protocol, "");
 	if ((conn = engine_conn_new(sidecar, fd)) == NULL)
 		return;
 	addr_text(from, conn->peer, sizeof(conn->peer));
@@ -163,5 +167,8 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
+	if (strcasecmp(protocol, "grpc") == 0 ||
+	    strcasecmp(protocol, "http2") == 0)
+		mtls_select_http2(conn->net);
 	stream_queue_handshake_for(conn->net, engine->queue, conn->share.owner);
 }

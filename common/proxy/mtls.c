@@ -515,10 +515,6 @@ session_new(struct mtls_keys *keys, unsigned flags, mtls_check_fn *check,
 	return s;
 }
 
-/*
- * The session selects no ALPN protocol.  A caller such as Traefik would take it
- * for the protocol of the application.
- */
 void
 mtls_accept(struct stream *stream, struct mtls_keys *keys,
     mtls_check_fn *check, void *arg, stream_fn *secured)
@@ -534,6 +530,15 @@ mtls_accept(struct stream *stream, struct mtls_keys *keys,
 	gnutls_handshake_set_post_client_hello_function(s->tls,
 	    on_client_hello);
 	stream_secure(stream, &layer, s, secured);
+}
+
+void
+mtls_select_http2(struct stream *stream)
+{
+	const struct session	*s = stream_layer(stream);
+	const gnutls_datum_t	 h2 = datum_of("h2");
+
+	(void)gnutls_alpn_set_protocols(s->tls, &h2, 1, 0);
 }
 
 /* Two peers with the same hash cost only a full or a failed handshake. */

@@ -41,6 +41,11 @@ void mtls_accept(struct stream *, struct mtls_keys *, mtls_check_fn *,
     void *arg, stream_fn *secured);
 void mtls_connect(struct stream *, struct mtls_keys *, const char *sni,
     mtls_check_fn *, void *arg, stream_fn *secured);
+/*
+ * Call this after mtls_accept() to select "h2" by ALPN if the caller offers it.
+ * Any other caller is accepted without a protocol.
+ */
+void mtls_select_http2(struct stream *);
 
 /*
  * Returns true if the peer closed the connection before it began a handshake,

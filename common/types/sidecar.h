@@ -124,6 +124,11 @@ SCHEMA_DECLARE(sidecar_exposed, SIDECAR_EXPOSED)
 	F(T, STR, , target, "Target", 0, NULL)				\
 	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
+	/* With 0, the program that runs it has a default. */		\
+	F(T, UINT, , drain_ms, "DrainTimeoutMs", S_OPT, NULL)		\
+	F(T, UINT, , phase, "Phase", S_OPT, NULL)			\
+	/* If the registration has none, the follower reads it. */	\
+	F(T, STR, , protocol, "Protocol", S_OPT, NULL)			\
 	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
 	F(T, LIST, sidecar_exposed, exposed, "Exposed", S_OPT, NULL)	\
 	/* It may create Unix sockets in a directory that is open to all. */ \

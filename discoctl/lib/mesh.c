@@ -64,6 +64,7 @@ path_of(const struct feed_request *request)
 		[FEED_CHAIN] = {
 		    "/v1/discovery-chain/", "?override-protocol=tcp" },
 		[FEED_SERVICE] = { "/v1/health/connect/", "" },
+		[FEED_PROTOCOL] = { "/v1/discovery-chain/", "" },
 		[FEED_QUERY] = { "/v1/query/", "/execute?connect=true" },
 		[FEED_POLICY] = { VIRTUAL_PATH "?source=", "" },
 		[FEED_ADDRESS] = { VIRTUAL_PATH "?address=", "" }
@@ -108,6 +109,7 @@ decode(const struct feed_request *request, const struct json *json,
 		    json_get(json, request->name),
 		    &result->intentions.intentions);
 	case FEED_CHAIN:
+	case FEED_PROTOCOL:
 		return mesh_decode(&chain_response_schema, json,
 		    &result->chain);
 	case FEED_SERVICE:

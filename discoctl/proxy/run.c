@@ -84,7 +84,7 @@ deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 		feed_leaf(feed, r->index, &r->leaf);
 	else if (kind == FEED_INTENTIONS)
 		feed_intentions(feed, &r->intentions, r->default_allow);
-	else if (kind == FEED_CHAIN)
+	else if (kind == FEED_CHAIN || kind == FEED_PROTOCOL)
 		feed_chain(feed, &r->chain);
 	else if (kind == FEED_POLICY || kind == FEED_ADDRESS)
 		feed_virtual(feed, &r->virtuals);
