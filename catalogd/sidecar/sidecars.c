@@ -29,6 +29,10 @@
 #define TOKENS_MS	2000
 /* How often the servers are asked about a token that looks too weak. */
 #define ASK_MS		10000
+/* The default time for the connections of a deregistered sidecar to finish. */
+#define DRAIN_MS	30000
+/* The rules for ports no longer count these sidecars and their upstreams. */
+#define DRAINING_MAX	4096
 
 struct entry {
 	TAILQ_ENTRY(entry)	 entry;
@@ -42,6 +46,7 @@ struct entry {
 	struct follower		*follower;
 	void			*call;		/* see ask_servers() */
 	uint64_t		 ask_ms;	/* the earliest next one */
+	uint64_t		 drain_end_ms;	/* 0: it is registered */
 	bool			 approved;	/* by the last of them */
 	bool			 confirmed;	/* checkd knew the claims */
 };
@@ -58,7 +63,11 @@ struct sidecars {
 	struct ev_timer		*timer, *tokens_timer;
 	struct proxy_status	 observed;	/* by proxyd; sorted by ID */
 	bool			 has_observed;
+	size_t			 draining;	/* see DRAINING_MAX */
 };
+
+static const struct sidecar_status *find_observed(const struct sidecars *,
+    const char *id);
 
 static void *
 on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
@@ -197,6 +206,8 @@ on_tokens_timer(void *arg)
 	if (all->env.acl->enabled)
 		TAILQ_FOREACH(e, &all->entries, entry)
 			check_token(e);
+	if (all->draining > 0)
+		ev_timer_set(all->timer, 0);
 	ev_timer_set(all->tokens_timer, TOKENS_MS);
 }
 
@@ -311,6 +322,7 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	bool			 lost;
 
 	e->gen = s->gen;
+	e->drain_end_ms = 0;
 	e->claims = ports_version(all->env.agent->ports, s->svc.id);
 	e->confirmed = confirmed;
 	strs_clear(&e->problems);
@@ -394,6 +406,47 @@ entry_new(struct sidecars *all)
 	return e;
 }
 
+/* Returns true if proxyd has a connection of the sidecar, or could get one. */
+static bool
+is_in_use(const struct entry *e)
+{
+	const struct sidecar_status *s = find_observed(e->all, e->settings.id);
+
+	return s != NULL && (s->open > 0 || s->listening.n > 0);
+}
+
+/*
+ * Keeps the old entries whose connections may still finish.  They lose their
+ * listeners at once, but follow their intentions and their token to the end.
+ */
+static void
+keep_draining(struct sidecars *all, struct entries *old)
+{
+	const uint64_t			 now = ev_now(all->env.ev);
+	const struct local_service	*s;
+	struct entry			*e, *next;
+	size_t				 cost;
+
+	all->draining = 0;
+	TAILQ_FOREACH_SAFE(e, old, entry, next) {
+		s = agent_service_find(all->env.agent, e->settings.id);
+		cost = 1 + e->settings.upstreams.n;
+		if (!is_in_use(e) || all->draining + cost > DRAINING_MAX ||
+		    (s != NULL && agent_service_withheld(s)) ||
+		    (e->drain_end_ms != 0 && now >= e->drain_end_ms))
+			continue;
+		if (e->drain_end_ms == 0) {
+			e->drain_end_ms = now + (e->settings.drain_ms != 0 ?
+			    e->settings.drain_ms : DRAIN_MS);
+			e->settings.phase = SIDECAR_DRAINING;
+			follower_set_phase(e->follower, SIDECAR_DRAINING);
+		}
+		all->draining += cost;
+		TAILQ_REMOVE(old, e, entry);
+		TAILQ_INSERT_TAIL(&all->entries, e, entry);
+	}
+}
+
 static void
 on_review(void *arg)
 {
@@ -414,14 +467,17 @@ on_review(void *arg)
 			continue;
 		e = entry_keep(all, &old, s->svc.id);
 		confirmed = version <= all->confirmed;
+		if (e != NULL && e->drain_end_ms != 0 && !confirmed)
+			continue;
 		if (e == NULL && confirmed)
 			entry_update(entry_new(all), s, true);
 		else if (e != NULL && (e->gen != s->gen ||
 		    e->confirmed != confirmed ||
-		    e->claims != version ||
+		    e->claims != version || e->drain_end_ms != 0 ||
 		    strcmp(e->token, token_of(all, s)) != 0))
 			entry_update(e, s, confirmed);
 	}
+	keep_draining(all, &old);
 	if (TAILQ_EMPTY(&old))
 		return;
 	entries_free(&old);
@@ -626,7 +682,8 @@ sidecars_status(const struct sidecars *all, struct proxy_status *status)
 	status->denied = all->observed.denied;
 	status->failures = all->observed.failures;
 	TAILQ_FOREACH(e, &all->entries, entry)
-		entry_status(e, VEC_ADD(&status->sidecars));
+		if (e->drain_end_ms == 0)
+			entry_status(e, VEC_ADD(&status->sidecars));
 }
 
 static void

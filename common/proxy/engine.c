@@ -174,10 +174,15 @@ update_listeners(struct engine_sidecar *sidecar)
 	struct engine_listener_list	 old = TAILQ_HEAD_INITIALIZER(old);
 	const struct sidecar		*state = &sidecar->state;
 	const struct sidecar_upstream	*upstream;
+	const bool			 serves = state->phase == SIDECAR_SERVING;
 	size_t				 i;
 
+	if (state->phase == SIDECAR_DRAINING) {
+		close_listeners(&sidecar->listeners);
+		return;
+	}
 	TAILQ_CONCAT(&old, &sidecar->listeners, entry);
-	if (sidecar->keys != NULL && sidecar->intentions != NULL)
+	if (serves && sidecar->keys != NULL && sidecar->intentions != NULL)
 		add_listener(sidecar, &old, state->listen, NULL, NULL);
 	if (sidecar->keys != NULL)
 		add_listener(sidecar, &old, state->outbound, NULL, NULL);
@@ -188,7 +193,7 @@ update_listeners(struct engine_sidecar *sidecar)
 			    NULL);
 	}
 	/* An exposed path needs no certificate, and so no server. */
-	for (i = 0; !state->revoked && i < state->exposed.n; i++)
+	for (i = 0; serves && !state->revoked && i < state->exposed.n; i++)
 		add_listener(sidecar, &old, state->exposed.item[i].listen, NULL,
 		    &state->exposed.item[i]);
 	close_listeners(&old);
@@ -340,6 +345,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		merged = sidecar->state;	/* borrowed */
 		merged.exposed = state->exposed;
 		merged.trusted = state->trusted;
+		merged.phase = state->phase;
 		merged.listen = state->listen;
 		merged.target = state->target;
 		merged.upstreams = state->upstreams;
@@ -359,6 +365,8 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	else
 		update_keys(sidecar, &old);
 	update_listeners(sidecar);
+	if (old.phase == SIDECAR_SERVING && state->phase != SIDECAR_SERVING)
+		engine_hurry_handshakes(sidecar);
 	engine_reauthorize(sidecar);
 	engine_review_redirected(sidecar);
 	schema_clear(&sidecar_schema, &old);

@@ -213,5 +213,7 @@ void engine_review_redirected(struct engine_sidecar *);
 void engine_end_dial(struct engine_conn *);
 /* Closes the inbound connections that the sidecar's state denies. */
 void engine_reauthorize(struct engine_sidecar *);
+/* Shortens the deadline of the callers that are still in their handshake. */
+void engine_hurry_handshakes(struct engine_sidecar *);
 
 #endif

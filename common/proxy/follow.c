@@ -265,6 +265,20 @@ follower_set_allowed(struct follower *f, bool allowed)
 		    f->state.service);
 }
 
+void
+follower_set_phase(struct follower *f, enum sidecar_phase phase)
+{
+	struct sidecar interim;
+
+	f->state.phase = phase;
+	follower_report(f);
+	if (follower_state(f) != NULL)
+		return;
+	interim = f->state;	/* borrowed */
+	interim.interim = true;
+	f->group->ops.changed(&interim, f->group->arg);
+}
+
 const struct sidecar *
 follower_state(const struct follower *f)
 {

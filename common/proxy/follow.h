@@ -119,6 +119,8 @@ void follower_free(struct follower *);
  * denied requests are not repeated meanwhile.
  */
 void follower_set_allowed(struct follower *, bool allowed);
+/* Changes the phase, and calls changed() from within even during an outage. */
+void follower_set_phase(struct follower *, enum sidecar_phase);
 /*
  * Records a connection of a transparent sidecar to a virtual address.  A later
  * state has an upstream for it, and loses that if no service has the address.

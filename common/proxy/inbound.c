@@ -9,6 +9,8 @@
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
 
+#define LAST_HANDSHAKE_MS	1000
+
 /* Returns true if the caller is allowed.  A denial is logged and counted. */
 static bool
 authorize(struct engine_conn *conn)
@@ -44,6 +46,21 @@ engine_reauthorize(struct engine_sidecar *sidecar)
 		if (conn->caller != NULL && !conn->denied &&
 		    (str_empty(sidecar->state.target) || !authorize(conn)))
 			engine_conn_free(conn);
+}
+
+/*
+ * Such a caller may have sent its request already.  But it must not be able to
+ * wait until another service has the application's port.
+ */
+void
+engine_hurry_handshakes(struct engine_sidecar *sidecar)
+{
+	struct engine_conn *conn;
+
+	TAILQ_FOREACH(conn, &sidecar->conns, entry)
+		if (conn->net != NULL && conn->local == NULL &&
+		    conn->exposed_at == NULL)
+			stream_deadline(conn->net, LAST_HANDSHAKE_MS);
 }
 
 static bool

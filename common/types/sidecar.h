@@ -107,6 +107,13 @@ bool sidecar_address_is_file(const char *);
 	F(T, STRS, , callers, "Callers", 0, NULL)
 SCHEMA_DECLARE(sidecar_exposed, SIDECAR_EXPOSED)
 
+/* Which listeners a sidecar has.  Its open connections stay in every phase. */
+enum sidecar_phase {
+	SIDECAR_SERVING,
+	SIDECAR_OUTBOUND_ONLY,	/* none for callers or exposed paths */
+	SIDECAR_DRAINING	/* none at all */
+};
+
 /*
  * ID is that of the proxy's registration, and Service is the name of the
  * service behind it.  Callers connect to Listen, which is empty if the sidecar

@@ -23,11 +23,17 @@
 #include "common/types/virtual.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/envoy_needs.h"
+#include "discoctl/proxy/ipv6_switch.h"
 #include "discoctl/proxy/registration.h"
 #include "discoctl/proxy/run.h"
 #include "discoctl/proxy/task.h"
 
 #define ENVOY_ID	"101"	/* the user and group ID in Envoy's image */
+/* The default time for connections to finish after a signal. */
+#define DRAIN_MS	10000
+#define DRAIN_POLL_MS	20
+/* The agent reserves the ports of a deregistered sidecar for a minute more. */
+#define RESERVED_MS	(9 * 60 * 1000)
 
 struct proxy {
 	struct ev		*ev;
@@ -36,6 +42,12 @@ struct proxy {
 	struct sidecar		 settings;
 	struct followers	*followers;
 	struct follower		*follower;
+	struct ev_timer		*release_timer;	/* ends RESERVED_MS */
+	struct ev_timer		*drain_timer;
+	struct ipv6_switch	*ipv6;
+	uint64_t		 exit_ms;	/* 0 until a signal arrives */
+	bool			 deregistered;
+	bool			 from_nomad;
 	int64_t			 outbound_port;	/* the last port that was set */
 	bool			 for_envoy;	/* until it is registered */
 	bool			 in_image;	/* See PROXY_IN_IMAGE. */
@@ -143,6 +155,8 @@ on_changed(const struct sidecar *state, void *arg)
 {
 	struct proxy *p = arg;
 
+	if (!state->interim && state->outbound != NULL)
+		ipv6_switch_set(p->ipv6, state->mesh_only);
 	engine_update(p->engine, state);
 }
 
@@ -244,33 +258,71 @@ become_envoy_user(void)
 		fatal("cannot change to the user of a transparent proxy");
 }
 
+static void
+close_listeners(struct proxy *p, enum sidecar_phase phase)
+{
+	if (p->follower == NULL || p->settings.phase >= phase)
+		return;
+	p->settings.phase = phase;
+	follower_set_phase(p->follower, phase);
+}
+
+static void
+on_reservation_end(void *arg)
+{
+	struct proxy *p = arg;
+
+	log_warnx("%s: closing the upstreams, because the agent no longer "
+	    "reserves their ports", p->settings.id);
+	close_listeners(p, SIDECAR_DRAINING);
+}
+
+/*
+ * A scheduler deregisters a service some time before it stops the application,
+ * so the proxy continues.  On the host's network, it keeps a port only while the
+ * agent keeps other services away from it.
+ */
+static void
+on_deregistration(struct proxy *p)
+{
+	if (p->follower == NULL || p->deregistered)
+		return;
+	p->deregistered = true;
+	log_info("%s: no longer registered; open connections and upstreams "
+	    "continue to work", p->settings.id);
+	if (p->from_nomad || p->settings.outbound != NULL)
+		return;
+	close_listeners(p, SIDECAR_OUTBOUND_ONLY);
+	ev_timer_set(p->release_timer, RESERVED_MS);
+}
+
 /* Applies a registration.  NULL means that it was removed. */
 static void
 on_registration(const struct node_service *service, void *arg)
 {
 	struct proxy	*p = arg;
 	struct sidecar	 old = p->settings;
-	struct strs	 problems = { 0 }, none = { 0 };
+	struct strs	 problems = { 0 };
 	size_t		 i;
 
-	if (service != NULL && p->in_image && service_is_transparent(service))
-		become_envoy_user();
-	if (service != NULL && p->for_envoy)
-		refuse_envoy_needs(p, service);
-	memset(&p->settings, 0, sizeof(p->settings));
-	if (service != NULL) {
-		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
-		describe_transparent(p, service, old.outbound != NULL,
-		    &problems);
-	} else {
-		follower_free(p->follower);
-		p->follower = NULL;
-		engine_retain(p->engine, &none);
+	if (service == NULL) {
+		on_deregistration(p);
+		return;
 	}
+	p->deregistered = false;
+	p->from_nomad = service_is_from_nomad(service);
+	ev_timer_stop(p->release_timer);
+	if (p->in_image && service_is_transparent(service))
+		become_envoy_user();
+	if (p->for_envoy)
+		refuse_envoy_needs(p, service);
+	sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
+	describe_transparent(p, service, old.outbound != NULL, &problems);
+	if (p->exit_ms != 0)
+		p->settings.phase = SIDECAR_OUTBOUND_ONLY;
 	for (i = 0; i < problems.n; i++)
 		log_warnx("%s: %s", service->id, problems.item[i]);
-	if (service != NULL &&
-	    !schema_equal(&sidecar_schema, &old, &p->settings))
+	if (!schema_equal(&sidecar_schema, &old, &p->settings))
 		p->follower = follower_replace(p->followers, p->follower,
 		    &p->settings, "");
 	strs_clear(&problems);
@@ -280,10 +332,35 @@ on_registration(const struct node_service *service, void *arg)
 /* ---- the process ---- */
 
 static void
+on_drain_timer(void *arg)
+{
+	struct proxy *p = arg;
+
+	if (engine_load(p->engine).conns == 0 || ev_now(p->ev) >= p->exit_ms)
+		ev_stop(p->ev);
+	else
+		ev_timer_set(p->drain_timer, DRAIN_POLL_MS);
+}
+
+/* The application may need its upstreams to finish the open requests. */
+static void
 on_signal(int signo, void *arg)
 {
+	struct proxy	*p = arg;
+	const size_t	 open = engine_load(p->engine).conns;
+	const uint64_t	 ms = p->settings.drain_ms != 0 ?
+			    p->settings.drain_ms : DRAIN_MS;
+
 	(void)signo;
-	ev_stop(arg);
+	if (p->exit_ms != 0 || open == 0) {
+		ev_stop(p->ev);
+		return;
+	}
+	log_info("stopping; waiting up to %llu ms for the open connections "
+	    "(%zu), or for another signal", (unsigned long long)ms, open);
+	p->exit_ms = ev_now(p->ev) + ms;
+	close_listeners(p, SIDECAR_OUTBOUND_ONLY);
+	ev_timer_set(p->drain_timer, DRAIN_POLL_MS);
 }
 
 static void
@@ -333,8 +410,11 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	engine_on_demand(p.engine, on_demand);
-	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);
-	(void)ev_signal_new(p.ev, SIGTERM, on_signal, p.ev);
+	p.release_timer = ev_timer_new(p.ev, on_reservation_end, &p);
+	p.drain_timer = ev_timer_new(p.ev, on_drain_timer, &p);
+	p.ipv6 = ipv6_switch_new(p.ev);
+	(void)ev_signal_new(p.ev, SIGINT, on_signal, &p);
+	(void)ev_signal_new(p.ev, SIGTERM, on_signal, &p);
 	if (origin == PROXY_FROM_AGENT || p.for_envoy)
 		registration_follow(p.ev, p.tasks, service->id, on_registration,
 		    &p);
