@@ -19,6 +19,7 @@
 #define RETRY_MS	500	/* after a failed write */
 #define VERIFY_MS	1000	/* after a successful one */
 #define PROBE_MS	5000	/* after a successful probe */
+#define IDLE_MS		30000	/* without a sync, before a probe writes */
 
 void
 disk_run(struct disk *d, int (*work)(void *), void (*done)(void *, int),
@@ -77,20 +78,27 @@ on_probe(void *arg, int error)
 		log_info("raft: %s can take new entries again", d->shown);
 	d->probing = false;
 	d->probe_error = error;
+	if (error == 0 && d->probe_writes)
+		d->probe_write_ms = ev_now(d->ev) + IDLE_MS;
 	d->probe_ms = ev_now(d->ev) + (error != 0 ? RETRY_MS : PROBE_MS);
 }
 
 /*
- * Call this after a step, which has verified that the files are in place.  If it
- * has stored entries, another sync would only delay the next ones.
+ * Call this after a step, which has verified that the files are in place.
+ * Stored entries prove that the disk can sync, so only an idle log needs a test
+ * write.
  */
 static void
 probe_if_due(struct disk *d, bool stored)
 {
-	if (d->error != 0 || d->probing || ev_now(d->ev) < d->probe_ms)
+	uint64_t	now = ev_now(d->ev);
+
+	if (stored)
+		d->probe_write_ms = now + IDLE_MS;
+	if (d->error != 0 || d->probing || now < d->probe_ms)
 		return;
 	d->probing = true;
-	d->probe_writes = !stored;
+	d->probe_writes = now >= d->probe_write_ms;
 	disk_run(d, probe_work, on_probe, d);
 }
 

@@ -145,8 +145,9 @@ void disk_reader_free(struct disk_reader *);
 /* Returns the errno value of the log's last write, or 0 if it succeeded. */
 int disk_error(const struct disk *);
 /*
- * Every few seconds, the writer probes whether the disk has space and can sync,
- * even if the log is idle.  This returns the last probe's errno value, or 0.
+ * Every few seconds, the writer probes whether the disk has space.  While the log
+ * is idle, it also tests a sync now and then.  This returns the last probe's
+ * errno value, or 0.
  */
 int disk_probe_error(const struct disk *);
 /*

@@ -124,6 +124,7 @@ struct disk {
 	bool		 probe_writes;	/* that probe includes a write */
 	int		 probe_error;	/* of the last one */
 	uint64_t	 probe_ms;	/* when the next probe is due */
+	uint64_t	 probe_write_ms; /* when a test write is due */
 
 	struct snapshot_job *snap;	/* being written, or staged */
 	size_t		 nreaders;
