@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_ports.h"
@@ -84,12 +85,21 @@ settle(void *arg)
 		ev_timer_set(c->timer, at > now ? at - now : 0);
 }
 
+/* Returns the seconds since the host has booted. */
+static int64_t
+uptime_s(void)
+{
+	struct timespec	ts;
+
+	return clock_gettime(CLOCK_BOOTTIME, &ts) == 0 ? ts.tv_sec : 0;
+}
+
 static void
 on_alive(void *arg)
 {
 	struct catalogd	*c = arg;
 
-	agent_files_alive(c->files, ev_wall_ns() / NS_PER_S);
+	agent_files_alive(c->files, ev_wall_ns() / NS_PER_S, true);
 	ev_timer_set(c->alive, ALIVE_EVERY_MS);
 }
 
@@ -652,7 +662,8 @@ load_agent(struct catalogd *c)
 	if (c->cat.containers)
 		c->containers = containers_new(c);
 	agent_files_claims(c->files, c->agent);
-	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
+	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S,
+	    uptime_s());
 	catalogd_defs_load(c, c->files);
 	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
@@ -788,7 +799,7 @@ on_stop(struct child *child, void *arg)
 
 	(void)child;
 	if (c->started)
-		agent_files_alive(c->files, ev_wall_ns() / NS_PER_S);
+		agent_files_alive(c->files, ev_wall_ns() / NS_PER_S, false);
 	catalogd_mesh_stop(c);
 	c->started = false;
 	ev_job_free(c->job);

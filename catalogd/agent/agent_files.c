@@ -38,9 +38,10 @@
 /* Marks after the time in "alive". Version 0.7.0 added the first of them. */
 #define KEEPS_PORTS	" ports"
 #define KEEPS_CLAIMS	" claims\n"
+#define RUNNING		" running"
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
-#define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
+#define ALIVE_TRUST_S	120	/* the longest stop that check states survive */
 
 enum { DIR_SERVICES, DIR_CHECKS, DIR_STATE, NDIRS };
 static const char *const subdir[NDIRS] = {
@@ -560,14 +561,14 @@ agent_files_drop_state(struct agent_files *f, const char *id)
 }
 
 void
-agent_files_alive(struct agent_files *f, int64_t wall_s)
+agent_files_alive(struct agent_files *f, int64_t wall_s, bool running)
 {
-	char	*path, text[32];
+	char	*path, text[64];
 
 	if (f->dir == NULL)
 		return;
-	(void)snprintf(text, sizeof(text), "%lld" KEEPS_PORTS KEEPS_CLAIMS,
-	    (long long)wall_s);
+	(void)snprintf(text, sizeof(text), "%lld%s" KEEPS_PORTS KEEPS_CLAIMS,
+	    (long long)wall_s, running ? RUNNING : "");
 	xasprintf(&path, "%s/alive", f->dir);
 	change(f, WRITER_REPLACE_LAZY, path, text);
 }
@@ -711,12 +712,19 @@ agent_files_size(struct agent_files *f)
 	return bytes;
 }
 
+/*
+ * An agent that was killed may have run until its next record was due.  That is
+ * not assumed after a reboot, which has also ended the checked services.
+ */
 static bool
-was_alive(struct agent_files *f, int64_t wall_s)
+was_alive(struct agent_files *f, int64_t wall_s, int64_t uptime_s)
 {
-	int64_t	 then = read_alive(f, NULL, NULL);
+	bool	 killed;
+	int64_t	 then = read_alive(f, RUNNING, &killed), trust_s = ALIVE_TRUST_S;
 
-	return wall_s >= then && wall_s - then <= ALIVE_TRUST_S;
+	if (killed && then >= wall_s - uptime_s)
+		trust_s += ALIVE_EVERY_MS / 1000;
+	return then <= wall_s && then >= wall_s - trust_s;
 }
 
 bool
@@ -740,7 +748,8 @@ ttl_left(int64_t expires, int64_t wall_s)
 }
 
 void
-agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
+agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s,
+    int64_t uptime_s)
 {
 	struct persisted_state	 p;
 	struct text		*v;
@@ -751,7 +760,7 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 	if (f->dir == NULL)
 		return;
 	f->agent = a;
-	alive = was_alive(f, wall_s);
+	alive = was_alive(f, wall_s, uptime_s);
 	n = load_dir(f, DIR_STATE, &v);
 	for (i = 0; i < n; i++) {
 		if (!read_text(v, i))

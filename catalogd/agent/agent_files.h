@@ -5,8 +5,9 @@
  *	checks/MD5
  *	checks/state/MD5	the last state of a check
  *	admitted		the keys of admission.h
- *	alive			when this node was last alive, and which record
- *				of the ports that agent kept
+ *	alive			when this node was last alive, whether it was
+ *				still running, and which record of the ports
+ *				that agent kept
  *
  * States of probed checks are believed only if the node was alive a moment
  * ago: after a long sleep nobody knows.
@@ -17,7 +18,8 @@
 #include "catalogd/agent/agent.h"
 #include "common/net/writer.h"
 
-#define ALIVE_EVERY_MS	60000
+/* This is all that an idle client writes, so it is rare. */
+#define ALIVE_EVERY_MS	600000
 
 struct agent_files;
 
@@ -36,7 +38,8 @@ void agent_files_free(struct agent_files *);
  */
 void agent_files_admissions(struct agent_files *, struct agent *);
 void agent_files_claims(struct agent_files *, struct agent *);
-void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s);
+void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s,
+    int64_t uptime_s);
 void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
     int64_t wall_s);
@@ -66,7 +69,8 @@ void agent_files_end_commit(struct agent_files *, bool applied, struct agent *,
     uint64_t now, int64_t wall_ns);
 
 /* These queue a change in the background.  A failure is logged. */
-void agent_files_alive(struct agent_files *, int64_t wall_s);
+/* Call this every ALIVE_EVERY_MS, and without `running` at a clean stop. */
+void agent_files_alive(struct agent_files *, int64_t wall_s, bool running);
 void agent_files_save_state(struct agent_files *, const char *id,
     const char *status, const char *output, int64_t expires_s);
 /* Call this after the definitions in files have been applied. */

@@ -105,6 +105,8 @@ never_busy(void *arg)
 	return false;
 }
 
+static int64_t	booted_s;	/* when the host has booted */
+
 /* Returns an agent that has read the directory, as after a restart. */
 static struct agent *
 restart(struct effects *e, uint64_t now, int64_t wall_s)
@@ -115,7 +117,7 @@ restart(struct effects *e, uint64_t now, int64_t wall_s)
 	a->cat.acl.enabled = true;
 	a->tokens = tokens_new(dir);
 	(void)tokens_configure(a->tokens, &acl);
-	agent_files_states(files, a, wall_s);
+	agent_files_states(files, a, wall_s, wall_s - booted_s);
 	agent_files_services(files, a);
 	agent_files_checks(files, a, now, wall_s);
 	return a;
@@ -375,7 +377,7 @@ START_TEST(a_restart_trusts_only_recent_check_states)
 	    "\"http://h/\",\"Interval\":\"7s\","
 	    "\"Header\":{\"X\":[\"1\",\"2\"]}}}");
 	agent_files_save_state(files, "service:web", "passing", "up", 0);
-	agent_files_alive(files, WALL_S);
+	agent_files_alive(files, WALL_S, false);
 	settle();
 	a = restart(&e, 0, WALL_S + 60);
 	ck_assert_str_eq(agent_service_find(a, "web")->token, "t");
@@ -387,6 +389,41 @@ START_TEST(a_restart_trusts_only_recent_check_states)
 	a = restart(&e, 0, WALL_S + 4000);
 	expect(&e, "set service:web critical\n");
 	discard(a, &e);
+	teardown();
+}
+END_TEST
+
+static void
+expect_state_after(bool killed, int64_t seconds, const char *want)
+{
+	struct effects	 e;
+	struct agent	*a;
+
+	agent_files_save_state(files, "service:web", "passing", "up", 0);
+	agent_files_alive(files, WALL_S, killed);
+	settle();
+	a = restart(&e, 0, WALL_S + seconds);
+	expect(&e, want);
+	discard(a, &e);
+	settle();
+}
+
+START_TEST(a_killed_agent_may_have_run_since_its_last_record)
+{
+	const char	*passing = "set service:web passing\n";
+	const char	*critical = "set service:web critical\n";
+
+	setup();
+	agent->cat.acl.enabled = false;
+	send_service("{\"Name\":\"web\",\"Check\":{\"HTTP\":\"http://h/\","
+	    "\"Interval\":\"7s\"}}");
+	expect_state_after(false, 121, critical);
+	expect_state_after(true, 720, passing);
+	expect_state_after(true, 721, critical);
+	booted_s = WALL_S + 1;
+	expect_state_after(true, 120, passing);
+	expect_state_after(true, 121, critical);
+	booted_s = 0;
 	teardown();
 }
 END_TEST
@@ -538,5 +575,6 @@ UNIT_MAIN("catalogd_change",
     checks_return_with_their_service_unless_it_replaces_them,
     a_flood_of_states_loses_no_other_change,
     the_end_of_maintenance_repeats_no_other_request,
+    a_killed_agent_may_have_run_since_its_last_record,
     a_restart_trusts_only_recent_check_states,
     the_end_of_maintenance_outlives_a_restart)

@@ -179,7 +179,7 @@ START_TEST(reads_what_consul_wrote)
 	f = agent_files_open(dir, writer);
 	ck_assert_ptr_nonnull(f);
 	a = agent_make(&e);
-	agent_files_states(f, a, 1795346000);
+	agent_files_states(f, a, 1795346000, 0);
 	agent_files_services(f, a);
 	agent_files_checks(f, a, 0, 5000);
 	agent_remember_end(a);
@@ -192,7 +192,7 @@ START_TEST(reads_what_consul_wrote)
 
 	/* Too late: the state has expired. */
 	a = agent_make(&e);
-	agent_files_states(f, a, 1795346425);
+	agent_files_states(f, a, 1795346425, 0);
 	agent_files_services(f, a);
 	agent_files_checks(f, a, 0, 5000);
 	status_is(a, "nodechk", "critical");

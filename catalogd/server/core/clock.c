@@ -10,7 +10,8 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 
-#define SAVE_MS	60000
+/* After a crash, the other half of a small step is left for the restart. */
+#define SAVE_MS	(CLOCK_STEP_NS / NS_PER_MS / 2)
 
 struct server_clock {
 	struct clock_trust	 trust;
@@ -59,9 +60,8 @@ server_clock(const struct server *srv)
 }
 
 static void
-on_timer(void *arg)
+save(struct server *srv)
 {
-	struct server		*srv = arg;
 	struct server_clock	*c = srv->clock;
 	char			 text[CLOCK_TRUST_TEXT_MAX];
 
@@ -69,7 +69,15 @@ on_timer(void *arg)
 	clock_trust_format(&c->trust, text, sizeof(text));
 	if (c->path != NULL)
 		srv->env.save_file(c->path, text, srv->env.arg);
-	ev_timer_set(c->timer, SAVE_MS);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct server	*srv = arg;
+
+	save(srv);
+	ev_timer_set(srv->clock->timer, SAVE_MS);
 }
 
 static void
@@ -125,6 +133,8 @@ server_clock_free(struct server *srv)
 {
 	if (srv->clock == NULL)
 		return;
+	if (srv->clock->known)
+		save(srv);
 	ev_timer_free(srv->clock->timer);
 	free(srv->clock->path);
 	free(srv->clock);
