@@ -284,7 +284,7 @@ on_denial(struct dnsd *d, enum view_kind kind, const char *name)
 	struct names	*ns = serve_names(d->serve);
 
 	if (d->keep != NULL && names_has_view(ns, kind, name))
-		keep_soon(d->keep);
+		keep_purge(d->keep);
 	xfr_view(d->xfr, kind, name, NULL);
 	names_denied(ns, kind, name, ev_now(d->ev));
 }
@@ -305,7 +305,7 @@ take_rows(struct dnsd *d, const struct msg_view *mv, const char *name,
 		send_name(d, IMSG_WATCH, kind, name);
 		return;
 	}
-	names_append(ns, v, m->body, m->len);
+	names_append(ns, kind, name, m->body, m->len);
 	limit_peak_note(&d->instances, v->n, ev_now(d->ev));
 	note_nodes(d, mv);
 }
@@ -414,6 +414,9 @@ on_rules(struct dnsd *d, const struct imsg *m)
 	names_set_acl(serve_names(d->serve), acl);
 	refusals_note_rules(acl);
 	explain_review(d->explainer);
+	/* The file also has replaced and removed views, which were not checked. */
+	if (d->keep != NULL)
+		keep_purge(d->keep);
 	if (n == 0) {
 		xfr_names(d->xfr);
 		return;
@@ -421,8 +424,6 @@ on_rules(struct dnsd *d, const struct imsg *m)
 	log_info("dns: dropped %zu cached names after a check of the default "
 	    "token's permissions", n);
 	dnsd_reset_zone(d);
-	if (d->keep != NULL)
-		keep_soon(d->keep);
 }
 
 static void

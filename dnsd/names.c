@@ -123,11 +123,14 @@ name_set_state(struct names *ns, struct name *e, enum name_state s)
 }
 
 static void
-count_raw(struct names *ns, struct view *v)
+count_raw(struct names *ns, struct name *e)
 {
+	struct view	*v = e->view;
+
 	if (!names_make_room(ns, v)) {
 		free(v->raw);		/* too much to keep on disk */
 		v->raw = NULL;
+		name_note_removal(ns, e);
 		return;
 	}
 	ns->raw_bytes += v->raw_len;
@@ -137,10 +140,9 @@ count_raw(struct names *ns, struct view *v)
 void
 name_set_view(struct names *ns, struct name *e, struct view *v)
 {
-	if (e->view != NULL && e->view->raw != NULL) {
+	name_note_replacement(ns, e, v);
+	if (e->view != NULL && e->view->raw != NULL)
 		ns->raw_bytes -= e->view->raw_len;
-		ns->changed = true;
-	}
 	view_free(e->view);
 	e->view = v;
 	e->unsure = e->aged = 0;
@@ -148,7 +150,7 @@ name_set_view(struct names *ns, struct name *e, struct view *v)
 	if (v != NULL && v->absent)
 		e->absence_wanted = true;
 	if (v != NULL && v->raw != NULL)
-		count_raw(ns, v);
+		count_raw(ns, e);
 }
 
 void
@@ -528,14 +530,17 @@ names_current(struct names *ns, enum view_kind kind, const char *name)
 }
 
 void
-names_append(struct names *ns, struct view *v, const uint8_t *p, size_t len)
+names_append(struct names *ns, enum view_kind kind, const char *name,
+    const uint8_t *p, size_t len)
 {
-	if (v->raw == NULL)
+	struct name	*e = name_by_text(ns, kind, name);
+
+	if (e == NULL || e->view == NULL || e->view->raw == NULL)
 		return;
-	ns->raw_bytes -= v->raw_len;
-	ns->changed = true;
-	view_message_append(v, p, len);
-	count_raw(ns, v);
+	ns->raw_bytes -= e->view->raw_len;
+	if (view_message_append(e->view, p, len))
+		e->saved_len = 0;
+	count_raw(ns, e);
 }
 
 void
@@ -700,6 +705,7 @@ names_free(struct names *ns)
 			view_free(e->view);
 			free(e);
 		}
+	names_clear_removals(ns);
 	acl_drop(ns->acl);
 	free(ns->turn);
 	free(ns->bucket);

@@ -151,15 +151,22 @@ void names_stale(struct names *, uint64_t ms);
  */
 void names_keep(struct names *, enum view_kind, const char *name,
     struct view *, uint64_t age_ms, uint64_t now);
-/* Has the next names_each_kept() tell all views, changed or not. */
-void names_changed(struct names *);
+
+/* Gets a record of the saved cache; see keep_file.h. */
+typedef void names_record_fn(const uint8_t *raw, size_t len, uint64_t age_ms,
+    void *arg);
 /*
  * Calls the function for each view that may be kept, with its message and how
  * long it has not been confirmed.  Those that would be dropped first come last.
- * False: nothing has changed since the last time.
+ * Afterwards, exactly these views count as saved.
  */
-bool names_each_kept(struct names *, uint64_t now, void (*)(const uint8_t *raw,
-    size_t len, uint64_t age_ms, void *arg), void *arg);
+void names_each_kept(struct names *, uint64_t now, names_record_fn *, void *);
+/*
+ * Calls the function with the records that bring the saved views up to date.
+ * That includes the ages of the views that were confirmed within renew_ms.
+ */
+void names_each_change(struct names *, uint64_t now, uint64_t renew_ms,
+    names_record_fn *, void *);
 
 /*
  * A VIEW came.  Takes view (NULL: the name does not exist).  -1: nobody
@@ -170,7 +177,8 @@ int names_view(struct names *, enum view_kind, const char *name,
 /* Returns the view that a partial VIEW changes.  NULL: it may be behind. */
 struct view *names_current(struct names *, enum view_kind, const char *name);
 /* Keeps the partial message that was applied to that view. */
-void names_append(struct names *, struct view *, const uint8_t *, size_t);
+void names_append(struct names *, enum view_kind, const char *name,
+    const uint8_t *, size_t);
 /*
  * As names_view(), without a server: the view is the last one, corrected by
  * what agents know.  It serves no longer than the last one, which is what is

@@ -1,6 +1,7 @@
 /*
  * Inside of names: the entry and the table (names.c), the list of names
- * (names_list.c), time, eviction and views of before (names_time.c).
+ * (names_list.c), time, eviction and views of before (names_time.c), and what
+ * the saved cache has of them (names_saved.c).
  */
 #ifndef DNSD_NAMES_I_H
 #define DNSD_NAMES_I_H
@@ -31,6 +32,8 @@ struct name {
 	uint64_t		 queued_ms, queued_seq;	/* its place there */
 	bool			 reused;	/* queried more than once */
 	bool			 pinned;	/* names_pin() */
+	bool			 saved;		/* the disk has a view of it */
+	size_t			 saved_len;	/* it has this much of view->raw */
 	struct name		*next;		/* in its bucket */
 	TAILQ_ENTRY(name)	 entry;		/* in the list of its state */
 	struct view		*view;		/* or NULL */
@@ -63,7 +66,8 @@ struct names {
 	uint64_t		  stale_ms;	/* a view serves unconfirmed */
 	size_t			  raw_bytes;	/* of views that may be kept */
 	bool			  linked;	/* catalogd is there */
-	bool			  changed;	/* since names_each_kept() */
+	bool			  changed;	/* a view may be unsaved */
+	SLIST_HEAD(, removal)	  removals;	/* of saved views; unsaved */
 	struct parked_list	  age;		/* all parked queries */
 	struct name		 *wanted;	/* of the last FOUND_WAIT */
 	struct name		 *turn;		/* has no text; queries are parked
@@ -121,7 +125,16 @@ bool name_listed(const struct names *, const struct name *);
 bool names_deny(const struct names *, enum view_kind, const struct name *,
     const char *name, size_t len);
 
+/* names_saved.c */
+/* Call this before the entry gets that view, which may be NULL. */
+void name_note_replacement(struct names *, struct name *, const struct view *);
+/* Notes that the entry has no view to save any more. */
+void name_note_removal(struct names *, struct name *);
+void names_clear_removals(struct names *);
+
 /* names_time.c */
+/* Returns the milliseconds since the view was last confirmed. */
+uint64_t name_age(const struct name *, uint64_t now);
 /* May answers be made from the view now? */
 bool name_usable(const struct names *, const struct name *, uint64_t now);
 /* Has it been unconfirmed for longer than a view may serve? */

@@ -73,6 +73,7 @@ drop_saved(struct names *ns, struct name *e)
 	ns->raw_bytes -= e->view->raw_len;
 	free(e->view->raw);
 	e->view->raw = NULL;
+	name_note_removal(ns, e);
 }
 
 static bool
@@ -127,9 +128,8 @@ limit_kept(struct names *ns)
 		drop_kept(ns, TAILQ_FIRST(&ns->kept));
 }
 
-/* Milliseconds since the view was last confirmed. */
-static uint64_t
-age(const struct name *e, uint64_t now)
+uint64_t
+name_age(const struct name *e, uint64_t now)
 {
 	return e->unsure == 0 ? 0 : e->aged + (now - e->unsure);
 }
@@ -139,7 +139,7 @@ name_too_old(const struct names *ns, const struct name *e, uint64_t now)
 {
 	if (e->view->expires_ms != 0 && e->view->expires_ms <= now)
 		return true;
-	return age(e, now) > ns->stale_ms;
+	return name_age(e, now) > ns->stale_ms;
 }
 
 bool
@@ -167,6 +167,7 @@ names_corrected(struct names *ns, enum view_kind kind, const char *name,
 {
 	struct name	*e = name_by_text(ns, kind, name);
 	uint64_t	 unsure, aged;
+	size_t		 saved_len;
 
 	if (e == NULL || (e->state != NAME_LIVE && e->state != NAME_WAITING)) {
 		view_free(v);
@@ -180,7 +181,9 @@ names_corrected(struct names *ns, enum view_kind kind, const char *name,
 		e->view->raw = NULL;
 		ns->raw_bytes -= v->raw_len;
 	}
+	saved_len = e->saved_len;
 	name_set_view(ns, e, v);
+	e->saved_len = e->saved ? saved_len : 0;
 	e->unsure = unsure;
 	e->aged = aged;
 	name_unsure(ns, e, now);
@@ -238,32 +241,6 @@ names_keep(struct names *ns, enum view_kind kind, const char *name,
 	e->unsure = now;
 	name_set_state(ns, e, NAME_KEPT);
 	drop_first(ns, e);
-}
-
-void
-names_changed(struct names *ns)
-{
-	ns->changed = true;
-}
-
-bool
-names_each_kept(struct names *ns, uint64_t now, void (*fn)(const uint8_t *raw,
-    size_t len, uint64_t age_ms, void *), void *arg)
-{
-	struct name_list	*all[] = { &ns->live, &ns->waiting, &ns->kept };
-	struct name		*e;
-	size_t			 i;
-	bool			 changed = ns->changed;
-
-	ns->changed = false;
-	if (!changed)
-		return false;
-	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		TAILQ_FOREACH_REVERSE(e, all[i], name_list, entry)
-			if (e->view != NULL && e->view->raw != NULL)
-				fn(e->view->raw, e->view->raw_len,
-				    age(e, now), arg);
-	return true;
 }
 
 /* ---- eviction ---- */

@@ -94,7 +94,7 @@ view_message_decode(const uint8_t *p, size_t len, struct msg_view *m)
 	return 0;
 }
 
-void
+bool
 view_message_append(struct view *v, const uint8_t *p, size_t len)
 {
 	struct msg_view	m;
@@ -105,11 +105,43 @@ view_message_append(struct view *v, const uint8_t *p, size_t len)
 	v->raw_len += len;
 	if (v->raw_len <= 2 * v->raw_whole ||
 	    view_message_decode(v->raw, v->raw_len, &m) == -1)
-		return;
+		return false;
 	wb_init(&w, 0);
 	schema_encode(&msg_view_schema, &m, &w);
 	schema_clear(&msg_view_schema, &m);
 	free(v->raw);
 	view_keep(v, w.p, w.len);
 	wb_free(&w);
+	return true;
+}
+
+/* Encodes a view's messages as one, without the index. */
+static bool
+encode_content(const struct view *v, struct wbuf *w)
+{
+	struct msg_view	m;
+
+	if (view_message_decode(v->raw, v->raw_len, &m) == -1)
+		return false;
+	m.index = 0;
+	schema_encode(&msg_view_schema, &m, w);
+	schema_clear(&msg_view_schema, &m);
+	return true;
+}
+
+bool
+view_message_equal(const struct view *a, const struct view *b)
+{
+	struct wbuf	x, y;
+	bool		equal;
+
+	if (a->raw_len == b->raw_len && memcmp(a->raw, b->raw, a->raw_len) == 0)
+		return true;
+	wb_init(&x, 0);
+	wb_init(&y, 0);
+	equal = encode_content(a, &x) && encode_content(b, &y) &&
+	    x.len == y.len && memcmp(x.p, y.p, x.len) == 0;
+	wb_free(&x);
+	wb_free(&y);
+	return equal;
 }

@@ -15,8 +15,10 @@
 int view_message_decode(const uint8_t *, size_t, struct msg_view *);
 /*
  * Adds a partial message to those of a view, which must have some.  They are
- * merged into one whenever they have doubled in size.
+ * merged into one whenever they have doubled in size, and then it returns true.
  */
-void view_message_append(struct view *, const uint8_t *, size_t);
+bool view_message_append(struct view *, const uint8_t *, size_t);
+/* Do two views with messages have the same content?  The index is ignored. */
+bool view_message_equal(const struct view *, const struct view *);
 
 #endif

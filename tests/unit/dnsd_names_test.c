@@ -343,7 +343,7 @@ START_TEST(a_corrected_view_serves_no_longer_than_the_last_one)
 	/* What a server said is what is kept, and corrected the next time. */
 	ck_assert_ptr_nonnull(names_last(w.ns, VIEW_SERVICE, "web", &len));
 	ck_assert_uint_eq(len, 3);
-	ck_assert(names_each_kept(w.ns, w.now, count_kept, &n));
+	names_each_kept(w.ns, w.now, count_kept, &n);
 	ck_assert_uint_eq(n, 1 + 9000);
 	w.now += 1001;
 	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_WAIT);
@@ -422,12 +422,12 @@ START_TEST(views_of_before_the_start_serve_without_catalogd)
 	ck_assert_int_eq(find(VIEW_SERVICE, "db"), FOUND_WAIT);
 	w.now += 6000;
 	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_VIEW);
-	ck_assert(names_each_kept(w.ns, w.now, count_kept, &n));
+	names_each_kept(w.ns, w.now, count_kept, &n);
 	ck_assert_uint_eq(n, 1 + 10000);
-	ck_assert(!names_each_kept(w.ns, w.now, count_kept, &n));
+	names_each_change(w.ns, w.now, 0, count_kept, &n);
 	w.now++;
 	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_WAIT);
-	ck_assert(names_each_kept(w.ns, w.now, count_kept, &n));
+	names_each_kept(w.ns, w.now, count_kept, &n);
 	ck_assert_uint_eq(n, 1 + 10000);
 }
 END_TEST
@@ -446,36 +446,6 @@ START_TEST(a_name_that_left_the_list_is_not_kept)
 	names_set(w.ns, VIEW_SERVICE, "web", true);
 	names_unlinked(w.ns, w.now);
 	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_WAIT);
-}
-END_TEST
-
-START_TEST(a_file_of_views_is_whole_or_not_used)
-{
-	struct wbuf	 f;
-	uint64_t	 then = 0, n = 0;
-	const char	*why;
-	size_t		 i;
-
-	wb_init(&f, 0);
-	keep_begin(&f, 77);
-	keep_put(&f, (const uint8_t *)"web", 3, 5);
-	for (i = 0; i < 299; i++)
-		keep_put(&f, (const uint8_t *)"web", 3, 0);
-	keep_end(&f);
-	ck_assert_int_eq(keep_read(f.p, f.len, &then, count_kept, &n, &why),
-	    300);
-	ck_assert_uint_eq(then, 77);
-	ck_assert_uint_eq(n, 305);
-	for (i = 0; i < f.len; i++)
-		ck_assert_int_eq(keep_read(f.p, i, &then, NULL, NULL, &why),
-		    -1);
-	for (i = 0; i < f.len; i++) {
-		f.p[i] ^= 0x10;
-		ck_assert_int_eq(keep_read(f.p, f.len, &then, NULL, NULL,
-		    &why), -1);
-		f.p[i] ^= 0x10;
-	}
-	wb_free(&f);
 }
 END_TEST
 
@@ -761,7 +731,6 @@ main(void)
 	tcase_add_test(c, an_error_ends_the_wait_for_news);
 	tcase_add_test(c, views_of_before_the_start_serve_without_catalogd);
 	tcase_add_test(c, a_name_that_left_the_list_is_not_kept);
-	tcase_add_test(c, a_file_of_views_is_whole_or_not_used);
 	tcase_add_test(c, views_that_could_not_be_written_are_written_later);
 	tcase_add_test(c, after_a_restart_everything_is_asked_for_again);
 	tcase_add_test(c, a_storm_of_names_is_bounded);

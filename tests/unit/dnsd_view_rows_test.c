@@ -264,7 +264,7 @@ send_change(struct world *w, bool hosts)
 	schema_encode(&msg_view_schema, &m, &body);
 	REQUIRE(names_current(w->names, VIEW_SERVICE, web) == w->view);
 	REQUIRE(xfr_apply_rows(w->xfr, web, w->view, &m) == 0);
-	names_append(w->names, w->view, body.p, body.len);
+	names_append(w->names, VIEW_SERVICE, web, body.p, body.len);
 	wb_free(&body);
 	schema_clear(&msg_view_schema, &m);
 }
