@@ -197,6 +197,7 @@ on_elected(struct rcore *c)
 
 	c->led_term = c->core.current_term;
 	c->nheard = 0;
+	c->round_all_at = 0;
 	c->established_at = raft_last_index(&c->core);
 	if (rcore_conf_alone(&c->core.configuration, c->conf.id) ||
 	    c->established_at > c->core.commit_index)
@@ -415,6 +416,8 @@ rcore_timeout(const struct rcore *c)
 	at = raft_timeout(&c->core);
 	if (c->give_up_at != 0 && c->give_up_at < at)
 		at = c->give_up_at;
+	if (rcore_round_timeout(c) < at)
+		at = rcore_round_timeout(c);
 	return c->tell_at != 0 && c->tell_at < at ? c->tell_at : at;
 }
 
@@ -470,6 +473,7 @@ rcore_tick(struct rcore *c, uint64_t now)
 	if (!c->started)
 		return;
 	rcore_tell_tick(c);
+	rcore_round_tick(c);
 	if (c->give_up_at != 0 && now >= c->give_up_at)
 		give_up(c);
 	if (now < raft_timeout(&c->core))
@@ -485,7 +489,6 @@ rcore_tick(struct rcore *c, uint64_t now)
 	memset(&e, 0, sizeof(e));
 	e.type = RAFT_TIMEOUT;
 	rcore_step(c, &e);
-	rcore_round_tick(c);
 }
 
 /* ---- entries ---- */

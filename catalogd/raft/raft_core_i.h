@@ -35,6 +35,7 @@ struct heard {
 	uint64_t	 id, ms, confirmed;
 	uint64_t	 told;		/* the commit index it was sent last */
 	uint64_t	 first;		/* index of the first entry sent last */
+	bool		 quick;		/* in the quorum of the last round */
 };
 #define HEARD_MAX 64
 
@@ -75,7 +76,8 @@ struct rcore {
 	 */
 	uint64_t	 round, round_done;
 	uint64_t	 round_commit;	/* the commit index when it began */
-	uint64_t	 round_sent;	/* when it was sent last */
+	uint64_t	 round_retry_at;	/* it is sent again, to all */
+	uint64_t	 round_all_at;	/* a new one goes to all voters */
 	bool		 round_open, round_again;
 	uint64_t	 tell_at;	/* to whom it is due; 0: none */
 
@@ -111,6 +113,7 @@ void rcore_conf_settle(struct rcore *);
 struct heard *rcore_heard_of(struct rcore *, uint64_t id);
 void rcore_send_message(struct rcore *, const struct raft_message *);
 void rcore_send_held(struct rcore *);
+uint64_t rcore_round_timeout(const struct rcore *);
 void rcore_round_tick(struct rcore *);
 void rcore_round_check(struct rcore *);
 void rcore_tell_check(struct rcore *);

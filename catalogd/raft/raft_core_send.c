@@ -10,6 +10,10 @@
  *	a majority, itself included: nobody else had been elected when the
  *	first of these answers was given
  *
+ * Any quorum proves that, so the leader asks only the voters that completed the
+ * previous round.  It asks all if those take longer than QUICK_MS, and once per
+ * election timeout, to find out which are the quickest now.
+ *
  * And a leader with no more entries to send tells its followers what is
  * committed by an APPEND without entries.
  */
@@ -20,7 +24,8 @@
 
 #include "common/base/util.h"
 
-#define TELL_MS	1
+#define TELL_MS		1
+#define QUICK_MS	5
 
 struct heard *
 rcore_heard_of(struct rcore *c, uint64_t id)
@@ -239,21 +244,27 @@ rcore_send_message(struct rcore *c, const struct raft_message *rm)
 /* ---- confirming leadership ---- */
 
 static void
-round_send(struct rcore *c)
+round_send(struct rcore *c, bool all)
 {
+	const struct raft_server *s;
 	struct peer_msg m;
+	struct heard *h;
 	unsigned i;
 
 	memset(&m, 0, sizeof(m));
 	m.type = PEER_CONFIRM;
 	m.term = c->core.current_term;
 	m.number = c->round;
-	c->round_sent = c->now;
-	for (i = 0; i < c->core.configuration.n; i++)
-		if (c->core.configuration.servers[i].role == RAFT_VOTER &&
-		    c->core.configuration.servers[i].id != c->conf.id)
-			c->ops.send(c->core.configuration.servers[i].id, &m,
-			    c->ops.arg);
+	c->round_retry_at = c->now + (all ? c->conf.heartbeat_ms : QUICK_MS);
+	if (all)
+		c->round_all_at = c->now + c->conf.election_ms;
+	for (i = 0; i < c->core.configuration.n; i++) {
+		s = &c->core.configuration.servers[i];
+		if (s->role != RAFT_VOTER || s->id == c->conf.id)
+			continue;
+		if (all || ((h = rcore_heard_of(c, s->id)) != NULL && h->quick))
+			c->ops.send(s->id, &m, c->ops.arg);
+	}
 }
 
 static void
@@ -263,7 +274,7 @@ round_begin(struct rcore *c)
 	c->round_commit = c->core.commit_index;
 	c->round_open = true;
 	c->round_again = false;
-	round_send(c);
+	round_send(c, c->now >= c->round_all_at);
 	rcore_round_check(c);
 }
 
@@ -289,17 +300,25 @@ rcore_round_check(struct rcore *c)
 		return;
 	c->round_open = false;
 	c->round_done = c->round;
+	for (i = 0; i < c->nheard; i++)
+		c->heard[i].quick = c->heard[i].confirmed >= c->round;
 	if (c->round_again)
 		round_begin(c);
 }
 
-/* Asks again: answers may have been lost with a connection. */
+uint64_t
+rcore_round_timeout(const struct rcore *c)
+{
+	return c->round_open && c->core.state == RAFT_LEADER ?
+	    c->round_retry_at : UINT64_MAX;
+}
+
+/* Asks all voters, because one is slow or a connection has lost a message. */
 void
 rcore_round_tick(struct rcore *c)
 {
-	if (c->round_open && c->core.state == RAFT_LEADER &&
-	    c->now - c->round_sent >= c->conf.heartbeat_ms)
-		round_send(c);
+	if (c->now >= rcore_round_timeout(c))
+		round_send(c, true);
 }
 
 uint64_t

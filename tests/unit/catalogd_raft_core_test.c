@@ -677,6 +677,63 @@ START_TEST(leadership_is_confirmed_by_a_majority_asked_after)
 }
 END_TEST
 
+static void
+confirmed_by(struct world *w, uint64_t from, uint64_t number)
+{
+	struct peer_msg m = { .type = PEER_CONFIRMED,
+	    .term = rcore_term(w->c), .number = number };
+
+	rcore_receive(w->c, w->now, from, &m);
+}
+
+/* Begins a round, and checks how many voters are asked at once. */
+static uint64_t
+confirm_asks(struct world *w, size_t voters)
+{
+	uint64_t number;
+
+	w->nsent = 0;
+	number = rcore_confirm(w->c, ++w->now);
+	ck_assert_uint_eq(w->nsent, voters);
+	return number;
+}
+
+START_TEST(confirmation_asks_only_the_quickest_quorum)
+{
+	struct world w;
+	uint64_t number, began;
+
+	setup(&w, 1, 3, 3);
+	elect(&w);
+	rcore_persisted(w.c, ++w.now, 2);
+	appended(&w, 2, 2);
+	rcore_tick(w.c, ++w.now);
+	number = confirm_asks(&w, 2);
+	confirmed_by(&w, 3, number);
+	confirmed_by(&w, 2, number);
+	number = confirm_asks(&w, 1);
+	ck_assert_uint_eq(w.last_sent_to, 3);
+	ck_assert_uint_lt(rcore_confirmed(w.c), number);
+
+	/* Server 3 is silent, so the other takes its place. */
+	ck_assert_uint_le(rcore_timeout(w.c), w.now + 5);
+	rcore_tick(w.c, w.now += 5);
+	ck_assert_uint_eq(w.nsent, 3);
+	ck_assert_uint_gt(rcore_timeout(w.c), w.now + 5);
+	ck_assert_uint_lt(rcore_confirmed(w.c), number);
+	confirmed_by(&w, 2, number);
+	ck_assert_uint_eq(rcore_confirmed(w.c), number);
+
+	/* After an election timeout, server 3 gets another chance. */
+	for (began = w.now; w.now + 1 < began + 1000; ) {
+		confirmed_by(&w, 2, confirm_asks(&w, 1));
+		ck_assert_uint_eq(w.last_sent_to, 2);
+	}
+	(void)confirm_asks(&w, 2);
+	rcore_free(w.c);
+}
+END_TEST
+
 START_TEST(paused_leader_sends_heartbeats_but_confirms_no_old_state)
 {
 	struct peer_msg m = { .type = PEER_CONFIRMED };
@@ -992,6 +1049,7 @@ UNIT_MAIN("catalogd_raft_core",
     non_voter_starts_no_election,
     leadership_is_not_transferred_to_a_non_voter,
     leadership_is_confirmed_by_a_majority_asked_after,
+    confirmation_asks_only_the_quickest_quorum,
     paused_leader_sends_heartbeats_but_confirms_no_old_state,
     followers_are_told_at_once_what_is_committed,
     who_takes_no_entries_is_sent_one_at_a_time,
