@@ -43,6 +43,8 @@ struct layer {
 	enum condition_kind fault;
 	enum identity_role role;	/* of the peer, after the handshake */
 	bool		 heard;		/* a byte was received */
+	bool		 has_read;	/* in this call into OpenSSL */
+	bool		 emptied;	/* the last recv() was short */
 };
 
 /* ---- contexts ---- */
@@ -111,6 +113,10 @@ tls_set_dials(const struct tls_set *s, bool offers)
 
 /* ---- the socket ---- */
 
+/*
+ * Reads the socket at most once for each call into OpenSSL.  Otherwise a peer
+ * that sends only key updates could hold the loop.
+ */
 static int
 on_read(BIO *bio, char *buf, int n)
 {
@@ -123,9 +129,15 @@ on_read(BIO *bio, char *buf, int n)
 		l->first_in = -1;
 		return 1;
 	}
+	if (l->has_read) {
+		BIO_set_retry_read(bio);
+		return -1;
+	}
 	do
 		got = recv(l->fd, buf, (size_t)n, MSG_DONTWAIT);
 	while (got == -1 && errno == EINTR);
+	l->has_read = true;
+	l->emptied = got > 0 && got < n;
 	if (got > 0)
 		l->heard = true;
 	else if (got == -1 && errno == EAGAIN)
@@ -460,13 +472,21 @@ settle(struct layer *l)
 		X509_free(sk_X509_pop(sent));
 }
 
+/* Call this before each OpenSSL function that can use the socket. */
+static void
+begin_call(struct layer *l)
+{
+	ERR_clear_error();
+	l->has_read = false;
+}
+
 static int
 layer_handshake(void *arg)
 {
 	struct layer	*l = arg;
 	int		 rc;
 
-	ERR_clear_error();
+	begin_call(l);
 	if ((rc = SSL_do_handshake(l->ssl)) != 1)
 		return setback(l, rc, true);
 	settle(l);
@@ -487,9 +507,15 @@ layer_read(void *arg, void *p, size_t n)
 {
 	struct layer	*l = arg;
 
-	ERR_clear_error();
+	/* Nothing is likely to be there, and the loop reports it if it is. */
+	if (l->emptied && !SSL_has_pending(l->ssl)) {
+		l->emptied = false;
+		return LAYER_READ;
+	}
+	begin_call(l);
 	if (SSL_read_ex(l->ssl, p, n, &n) == 1)
 		return (ssize_t)n;
+	l->emptied = false;
 	return SSL_get_error(l->ssl, 0) == SSL_ERROR_ZERO_RETURN ? 0 :
 	    setback(l, 0, false);
 }
@@ -499,7 +525,7 @@ layer_write(void *arg, const void *p, size_t n)
 {
 	struct layer	*l = arg;
 
-	ERR_clear_error();
+	begin_call(l);
 	return SSL_write_ex(l->ssl, p, n, &n) == 1 ? (ssize_t)n :
 	    setback(l, 0, false);
 }
@@ -513,7 +539,7 @@ layer_finish(void *arg)
 	/* What failed is over, and its reason stays. */
 	if (l->why != NULL)
 		return LAYER_FAIL;
-	ERR_clear_error();
+	begin_call(l);
 	return (rc = SSL_shutdown(l->ssl)) >= 0 ? 0 : setback(l, rc, false);
 }
 
