@@ -179,8 +179,8 @@ reply_moved(struct request *r, const char *path)
 	reply_empty(r, 301);
 }
 
-static bool
-is_pretty(const struct request *r)
+bool
+reply_is_pretty(const struct request *r)
 {
 	return r->apid->http.pretty ||
 	    params_get(&r->params, "pretty") != NULL;
@@ -198,7 +198,7 @@ json_max(const struct request *r)
 struct jw *
 json_of(const struct request *r)
 {
-	struct jw	*jw = jw_new(is_pretty(r));
+	struct jw	*jw = jw_new(reply_is_pretty(r));
 
 	jw_limit(jw, json_max(r));
 	jw_follow(jw, consul_version_minor(r->apid->agent.version));
@@ -226,7 +226,7 @@ reply_json_status(struct request *r, unsigned status, struct jw *jw)
 		    "limits.response_max_size on this agent", json_max(r));
 		return;
 	}
-	if (is_pretty(r) && (w->len == 0 || w->p[w->len - 1] != '\n'))
+	if (reply_is_pretty(r) && (w->len == 0 || w->p[w->len - 1] != '\n'))
 		wb_u8(w, '\n');
 	if (w->cap - w->len >= RESPONSE_LARGE) {	/* room to grow */
 		w->cap = w->len;
@@ -241,7 +241,7 @@ reply_bool(struct request *r, bool yes)
 {
 	wb_reset(&r->answer);
 	wb_str(&r->answer, yes ? "true" : "false");
-	if (is_pretty(r))
+	if (reply_is_pretty(r))
 		wb_u8(&r->answer, '\n');
 	r->type = "application/json";
 	reply_done(r, 200);

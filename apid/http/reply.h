@@ -38,7 +38,9 @@ void reply_moved(struct request *, const char *path);
 /* Replies 200 with "true" or "false", as most writes do. */
 void reply_bool(struct request *, bool);
 
-/* Returns a new JSON writer, which indents if the request has ?pretty. */
+/* Returns true if the JSON of the reply is to be indented, as for ?pretty. */
+bool reply_is_pretty(const struct request *);
+/* Returns a new JSON writer, which indents if reply_is_pretty(). */
 struct jw *json_of(const struct request *);
 /* These reply with the writer's text and free the writer. */
 void reply_json(struct request *, struct jw *);

@@ -125,14 +125,33 @@ put_section(struct strmap *to, const char *section, const struct strmap *from)
 	}
 }
 
+/* discod has written the text without indentation, so it is usually copied. */
+static void
+write_debug_config(struct jw *jw, const struct request *r)
+{
+	const char	*text = r->apid->http.debug_config;
+	struct json	*tree;
+	char		 why[128];
+
+	if (str_empty(text))
+		return;
+	if (!reply_is_pretty(r)) {
+		jw_key(jw, "DebugConfig");
+		jw_copy(jw, text, strlen(text));
+		return;
+	}
+	if ((tree = json_parse(text, strlen(text), why, sizeof(why))) == NULL)
+		return;
+	jw_key(jw, "DebugConfig");
+	jw_tree(jw, tree);
+	json_free(tree);
+}
+
 /* Config has what clients look at, DebugConfig the whole configuration. */
 static void
-write_config(struct jw *jw, struct apid *apid)
+write_config(struct jw *jw, const struct request *r)
 {
-	const struct conf_agent	*a = &apid->agent;
-	const char		*text = apid->http.debug_config;
-	struct json		*debug;
-	char			 why[128];
+	const struct conf_agent	*a = &r->apid->agent;
 
 	jw_key(jw, "Config");
 	jw_obj(jw);
@@ -155,13 +174,7 @@ write_config(struct jw *jw, struct apid *apid)
 	if (consul_version_has(a->version, CONSUL_BUILD_DATE))
 		pair(jw, "BuildDate", BUILD_DATE);
 	jw_end_obj(jw);
-	debug = str_empty(text) ? NULL : json_parse(text, strlen(text), why,
-	    sizeof(why));
-	if (debug != NULL) {
-		jw_key(jw, "DebugConfig");
-		jw_tree(jw, debug);
-		json_free(debug);
-	}
+	write_debug_config(jw, r);
 }
 
 static void
@@ -203,7 +216,7 @@ self_stats(struct request *r, const uint8_t *body, size_t len)
 	runtime_stats(&st.stats);
 
 	jw_obj(jw);
-	write_config(jw, r->apid);
+	write_config(jw, r);
 	write_gossip(jw, self);
 	jw_key(jw, "Stats");
 	write_stats(jw, &st.stats);
