@@ -119,6 +119,7 @@ on_message(struct pool_stream *ps)
 	struct pool_call	*c = ps->call;
 	struct rpc_header	 h;
 	struct rpc_reader	 answer;
+	struct shared		**lent = ps->conn->owner->lent;
 	const uint8_t		*body;
 	size_t			 len;
 	bool			 failed;
@@ -137,6 +138,10 @@ on_message(struct pool_stream *ps)
 	rpc_reader_init(&ps->reader);
 	failed = *h.error != '\0';
 	body = rpc_reader_body(&answer, &len);
+	if (len > IPC_BULK_BYTES) {
+		*lent = shared_new(&answer.buf);
+		body = (*lent)->p + answer.header_len;
+	}
 	limit_peak_note(ps->conn->owner->responses, len,
 	    ev_now(ps->conn->from->ev));
 	call_unlink(c);
@@ -145,6 +150,8 @@ on_message(struct pool_stream *ps)
 		c->fn(POOL_ERROR, h.error, NULL, 0, c->arg);
 	else
 		c->fn(POOL_OK, NULL, body, len, c->arg);
+	shared_drop(*lent);
+	*lent = NULL;
 	call_free(c);
 	rpc_reader_clear(&answer);
 	rpc_header_clear(&h);

@@ -45,6 +45,7 @@ struct conn_owner {
 	void	*arg;
 	size_t	 response_max;		/* bytes of a body */
 	struct limit_peak *responses;	/* their sizes are noted here */
+	struct shared **lent;		/* see pool_shared() */
 	/* Runs for the bytes of each response, if it is set. */
 	void	(*heard)(void *heard_arg);
 	void	*heard_arg;

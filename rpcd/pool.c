@@ -16,6 +16,7 @@ struct pool {
 	struct conn_owner	 owner;
 	struct dialler		 dialler;
 	struct limit_peak	 responses;
+	struct shared		*lent;		/* see pool_shared() */
 	uint64_t		 seq;
 	size_t			 n;
 };
@@ -42,6 +43,7 @@ pool_new(struct ev *ev, const struct sockaddr_storage *local,
 	p->owner.arg = p;
 	p->owner.response_max = RPC_MESSAGE_MAX;
 	p->owner.responses = &p->responses;
+	p->owner.lent = &p->lent;
 	if (local != NULL) {
 		p->dialler.local = *local;
 		addr_set_port(&p->dialler.local, 0);
@@ -54,6 +56,13 @@ void
 pool_set_response_max(struct pool *p, size_t bytes)
 {
 	p->owner.response_max = bytes;
+}
+
+struct shared *
+pool_shared(const struct pool *p, const uint8_t *body, size_t len)
+{
+	return p->lent != NULL && len > 0 &&
+	    body + len == p->lent->p + p->lent->len ? p->lent : NULL;
 }
 
 void

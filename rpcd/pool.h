@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/refbuf.h"
 #include "common/net/ev.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/servers.h"
@@ -42,6 +43,11 @@ void pool_set_failed(struct pool *, dial_failed_fn *, void *arg);
 void pool_set_heard(struct pool *, void (*)(void *arg), void *arg);
 /* A call whose response has a longer body ends with POOL_ERROR. */
 void pool_set_response_max(struct pool *, size_t bytes);
+/*
+ * During the callback for a long response, returns the buffer that has its
+ * body, which the caller can hold instead of a copy.  Otherwise returns NULL.
+ */
+struct shared *pool_shared(const struct pool *, const uint8_t *body, size_t);
 /* Adds the size of the largest recent response to the report. */
 void pool_report(const struct pool *, struct loop_report *);
 /* For others who dial from the same address, with the same certificates. */

@@ -8,6 +8,9 @@
 #include "common/base/util.h"
 #include "rpcd/rpcd.h"
 
+/* A link bounds the bytes that it has copied, but not those that are lent. */
+#define LENT_MAX	(128u << 20)
+
 /* Is there a server of that name, with TLS or without? */
 static bool
 has_server(const struct rpcd *r, const char *name, bool tls)
@@ -101,9 +104,14 @@ rpcd_answer(uint32_t id, enum call_status status, const char *error,
     const uint8_t *body, size_t len, void *arg)
 {
 	struct rpcd	*r = arg;
+	struct ipc	*ipc = child_link(r->child, PROC_CATALOGD);
 
-	call_answer_status(child_link(r->child, PROC_CATALOGD), id, status,
-	    error, body, len);
+	/* Copying a long response would hold up all other calls. */
+	if (status == CALL_OK && ipc_queued(ipc) < LENT_MAX)
+		call_answer_relayed(ipc, id, pool_shared(r->pool, body, len),
+		    body, len);
+	else
+		call_answer_status(ipc, id, status, error, body, len);
 }
 
 void
