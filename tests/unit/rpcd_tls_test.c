@@ -692,6 +692,64 @@ START_TEST(new_certificates_leave_connections_alone)
 }
 END_TEST
 
+static bool
+is_readable(int fd)
+{
+	struct pollfd	pfd = { .fd = fd, .events = POLLIN };
+
+	return poll(&pfd, 1, 0) == 1;
+}
+
+/* One read of the socket gets several records, or a part of a flood. */
+START_TEST(data_behind_key_updates_needs_no_further_event)
+{
+	static const int	 updates[] = { 0, 1, 3, 2000 };
+	struct rpc_tls		 t = { 0 };
+	SSL_CTX			*ctx = SSL_CTX_new(TLS_client_method());
+	SSL			*client = SSL_new(ctx);
+	BIO			*out = BIO_new(BIO_s_mem());
+	char			 err[256] = "", got[8], *records;
+	void			*in;
+	int			 sv[2], i, a = 0, b = LAYER_READ, waits = 0;
+	ssize_t			 n;
+
+	load(&t, "ca", "server", false, false, false);
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
+	    sv), 0);
+	in = tls_layer_serve(t.set, false, -1, err, sizeof(err));
+	tls_layer.attach(in, sv[0]);
+	ck_assert_int_eq(SSL_set_fd(client, sv[1]), 1);
+	for (i = 0; i < 10 && (a != 1 || b != 0); i++) {
+		a = SSL_connect(client);
+		b = b == 0 ? 0 : tls_layer.handshake(in);
+	}
+	ck_assert(a == 1 && b == 0);
+	SSL_set0_wbio(client, out);
+	for (i = 0; i < updates[_i]; i++)
+		ck_assert(SSL_key_update(client, SSL_KEY_UPDATE_NOT_REQUESTED) &&
+		    SSL_do_handshake(client) == 1);
+	ck_assert(SSL_write(client, "a", 1) && SSL_write(client, "b", 1));
+	n = BIO_get_mem_data(out, &records);
+	ck_assert_int_eq(write(sv[1], records, (size_t)n), n);
+	for (i = 0; i < 2; i++) {
+		while ((n = tls_layer.read(in, got, sizeof(got))) == LAYER_READ) {
+			ck_assert(is_readable(sv[0]));
+			waits++;
+		}
+		ck_assert(n == 1 && got[0] == "ab"[i]);
+	}
+	ck_assert_int_eq(tls_layer.read(in, got, sizeof(got)), LAYER_READ);
+	/* A flood returns to the event loop on the way. */
+	ck_assert(updates[_i] < 2000 || waits > 2);
+	tls_layer.free(in);
+	rpc_tls_clear(&t);
+	SSL_free(client);
+	SSL_CTX_free(ctx);
+	close(sv[0]);
+	close(sv[1]);
+}
+END_TEST
+
 /* The client is slow, and asks for a protocol, which the old ones know. */
 START_TEST(new_certificates_leave_a_handshake_alone)
 {
@@ -807,6 +865,8 @@ main(void)
 	tcase_add_test(t, a_relay_speaks_for_the_socket);
 	tcase_add_test(t, new_certificates_leave_connections_alone);
 	tcase_add_test(t, new_certificates_leave_a_handshake_alone);
+	tcase_add_loop_test(t, data_behind_key_updates_needs_no_further_event,
+	    0, 4);
 	tcase_add_test(t, a_bad_reload_changes_nothing);
 	tcase_add_loop_test(t, closes_what_is_no_tls, 0, NELEM(raw));
 	status = unit_case_run("rpcd_tls", t);
