@@ -5,16 +5,24 @@ the health of one is 5.6 kB.  And `big`, of a thousand bare instances."""
 import http.client
 import json
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
-agent = http.client.HTTPConnection("127.0.0.1", 8500, timeout=60)
+WRITERS = 32
+writes = []
 
 
 def put(path, body):
-    agent.request("PUT", path, body)
-    answer = agent.getresponse()
-    text = answer.read()
-    if answer.status != 200:
-        raise SystemExit(f"{path}: {answer.status} {text}")
+    writes.append((path, body))
+
+
+def send(share):
+    agent = http.client.HTTPConnection("127.0.0.1", 8500, timeout=60)
+    for path, body in writes[share::WRITERS]:
+        agent.request("PUT", path, body.encode())
+        answer = agent.getresponse()
+        text = answer.read()
+        if answer.status != 200:
+            raise SystemExit(f"{path}: {answer.status} {text}")
 
 
 def as_agents_do(name, host):
@@ -46,3 +54,5 @@ for i in range(1000):
         "Node": f"big{i}", "Address": f"10.1.{i // 250}.{i % 250 + 1}",
         "Service": {"Service": "big", "Port": 80, "Tags": ["v1", "primary"]},
         "Check": {"Name": "c", "Status": "passing", "ServiceID": "big"}}))
+with ThreadPoolExecutor(WRITERS) as pool:
+    list(pool.map(send, range(WRITERS)))

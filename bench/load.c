@@ -13,9 +13,9 @@
  * leaps, and another port in each.  `names` is for bench/dns: instances ten to a
  * service, on a thousand nodes.  `news` registers one of MODULUS instances of the
  * service big, then reads PATH, and so on; that is for one connection.  With a
- * MODULUS `get` puts each number below it behind PATH in turn.  `agent` registers
- * MODULUS services with the agent in turn, each time with another port, and
- * `heartbeat` passes their TTL checks.
+ * MODULUS `get` puts each number below it behind PATH in turn, before any query.
+ * `agent` registers MODULUS services with the agent in turn, each time with
+ * another port, and `heartbeat` passes their TTL checks.
  *
  * Readers wait, all of them, for one key or one service to change; then it is
  * written.  Printed for the median round: us from sending the write to its
@@ -184,9 +184,11 @@ write_heartbeat(struct http *h, struct conn *c, const struct opts *o, size_t i)
 static void
 read_path(struct http *h, struct conn *c, const struct opts *o, size_t i)
 {
+	int len = (int)strcspn(o->path, "?");
 	char path[256];
 
-	snprintf(path, sizeof(path), "%s%zu", o->path, i % o->modulus);
+	snprintf(path, sizeof(path), "%.*s%zu%s", len, o->path, i % o->modulus,
+	    o->path + len);
 	http_send(h, c, "GET", o->modulus > 1 ? path : o->path, NULL);
 }
 

@@ -1,0 +1,103 @@
+/*
+ * Load generator for DNS, which queries the agent on this host over UDP.
+ *
+ *	load_dns CALLERS FIRST COUNT [SECONDS]
+ *
+ * It asks for the addresses of COUNT services, from webFIRST on, with CALLERS
+ * queries in flight.  It asks for each once, or repeatedly for SECONDS.  It
+ * prints the number of answers and their mean latency in microseconds, and
+ * fails if a query is lost or its answer has no address.
+ */
+#include <sys/socket.h>
+#include <sys/time.h>
+
+#include <arpa/inet.h>
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/load.h"
+
+#define HEADER		12
+#define PATIENCE_S	30
+
+static int
+connect_agent(void)
+{
+	struct sockaddr_in	 sin = { .sin_family = AF_INET,
+				    .sin_port = htons(8600),
+				    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	struct timeval		 tv = { .tv_sec = PATIENCE_S };
+	int			 fd = socket(AF_INET, SOCK_DGRAM, 0);
+
+	if (fd == -1 ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof(tv)) == -1 ||
+	    connect(fd, (struct sockaddr *)&sin, sizeof(sin)) == -1)
+		err(1, "cannot connect to port 8600");
+	return fd;
+}
+
+static void
+send_query(int fd, uint16_t id, size_t service)
+{
+	/* The string's own NUL is not sent. */
+	static const char	 rest[] = "\7service\6consul\0\0\1\0\1";
+	uint8_t			 q[128] = { id >> 8, id & 255, 0, 0, 0, 1 };
+	size_t			 len;
+
+	len = (size_t)snprintf((char *)q + HEADER + 1, 32, "web%zu", service);
+	q[HEADER] = (uint8_t)len;
+	len += HEADER + 1;
+	memcpy(q + len, rest, sizeof(rest) - 1);
+	if (send(fd, q, len + sizeof(rest) - 1, 0) == -1)
+		err(1, "cannot send a query");
+}
+
+/* Returns the ID of the next answer. */
+static uint16_t
+receive_answer(int fd)
+{
+	uint8_t	a[512];
+
+	if (recv(fd, a, sizeof(a), 0) < HEADER)
+		err(1, "cannot receive an answer");
+	if ((a[3] & 15) != 0 || a[7] == 0)
+		errx(1, "an answer has code %d and %d records", a[3] & 15,
+		    a[7]);
+	return (uint16_t)(a[0] << 8 | a[1]);
+}
+
+int
+main(int argc, char **argv)
+{
+	static uint64_t	 sent_us[UINT16_MAX + 1];
+	uint64_t	 end_us = 0, waited_us = 0;
+	size_t		 callers, first, count, sent = 0, done = 0;
+	uint16_t	 id;
+	int		 fd;
+
+	if (argc < 4 || argc > 5 ||
+	    (callers = strtoul(argv[1], NULL, 10)) == 0 ||
+	    (count = strtoul(argv[3], NULL, 10)) == 0)
+		errx(1, "usage: load_dns CALLERS FIRST COUNT [SECONDS]");
+	first = strtoul(argv[2], NULL, 10);
+	if (argc == 5)
+		end_us = now_us() + strtoul(argv[4], NULL, 10) * 1000000;
+	fd = connect_agent();
+	for (;; done++) {
+		while (sent - done < callers &&
+		    (sent < count || now_us() < end_us)) {
+			sent_us[(uint16_t)sent] = now_us();
+			send_query(fd, (uint16_t)sent, first + sent % count);
+			sent++;
+		}
+		if (done == sent)
+			break;
+		id = receive_answer(fd);
+		waited_us += now_us() - sent_us[id];
+	}
+	printf("%zu %.0f\n", done, (double)waited_us / (double)done);
+	return 0;
+}
