@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "apid/grpc/ports.h"
 #include "apid/http/csrf.h"
 #include "apid/http/response.h"
 #include "apid/http/server.h"
@@ -102,6 +103,7 @@ on_conf_item(struct child *c, enum conf_kind kind, struct rbuf *r, void *arg)
 		a->http = http;
 		(void)nets_set(&a->may_write, &http.allow_write_from);
 		same_forget(a);
+		grpc_ports_configure(a->grpc, &a->http.grpc_tls);
 		if (listeners_renew(a))
 			forget_key(a);
 		break;
@@ -113,11 +115,12 @@ on_start(struct child *c, void *arg)
 {
 	struct start	*st = arg;
 	struct apid	*a = &st->apid;
-	size_t		 i;
+	struct waiting	*w;
 
 	calls_link(retry_calls(a->retry, PROC_DISCOD), child_parent(c));
-	for (i = 0; i < st->nsockets; i++)
-		if (listener_open(a, st->socket[i].fd, st->socket[i].kind) == -1)
+	for (w = st->socket; w < st->socket + st->nsockets; w++)
+		if (!grpc_ports_open(a->grpc, w->fd, w->kind) &&
+		    listener_open(a, w->fd, w->kind) == -1)
 			fatalx("cannot start the HTTP server");
 	forget_key(a);
 	telemetry_start(a);
@@ -159,14 +162,18 @@ on_report(struct loop_report *report, void *arg)
 	struct apid	*a = arg;
 
 	http_server_report(a->server, report);
+	grpc_ports_report(a->grpc, report);
 	response_report(a, report);
 }
 
 static void
 on_stop(struct child *c, void *arg)
 {
+	struct apid	*a = arg;
+
 	(void)c;
-	listeners_close(arg);
+	grpc_ports_close(a->grpc);
+	listeners_close(a);
 }
 
 /* What the HTTP library calls beyond the common list. */

@@ -1,6 +1,7 @@
 /*
  * Creates apid's modules, and connects the HTTP server's hooks to them.
  */
+#include "apid/grpc/ports.h"
 #include "apid/http/response.h"
 #include "apid/http/server.h"
 #include "apid/metrics/counters.h"
@@ -52,6 +53,7 @@ apid_setup(struct apid *a, struct ev *ev)
 	a->hooks = &hooks;
 	routes_set(a);
 	a->server = http_server_new();
+	a->grpc = grpc_ports_new(a);
 	a->responses = responses_new();
 	a->counters = counters_new(ev, &a->agent, a->nroutes, routes_path);
 	a->retry = retry_new(a);

@@ -6,6 +6,7 @@
  *
  *	.		main, the route table, the web UI, push telemetry
  *	v1/		one handler for each endpoint: v1/handlers.h
+ *	grpc/		the gRPC ports and their three methods
  *	rpc/		calls to the other daemons, and caches: rpc/call.h
  *	http/		the HTTP server: http/request.h
  *	metrics/	counters and statsd output

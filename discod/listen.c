@@ -31,6 +31,7 @@
 static const struct {
 	enum proc	proc;
 	int		type;
+	bool		optional;	/* the agent starts without it */
 } kinds[] = {
 	[SOCK_LAN_UDP] = { PROC_GOSSIPD, SOCK_DGRAM },
 	[SOCK_LAN_TCP] = { PROC_GOSSIPD, SOCK_STREAM },
@@ -43,6 +44,8 @@ static const struct {
 	[SOCK_HTTPS_TCP] = { PROC_APID, SOCK_STREAM },
 	[SOCK_HTTP_UNIX] = { PROC_APID, SOCK_STREAM },
 	[SOCK_SIDECAR_TCP] = { PROC_APID, SOCK_STREAM },
+	[SOCK_GRPC_TCP] = { PROC_APID, SOCK_STREAM, true },
+	[SOCK_GRPC_TLS] = { PROC_APID, SOCK_STREAM, true },
 };
 
 static const char *
@@ -281,7 +284,7 @@ listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 	struct sockaddr_storage	 ss;
 	char			 ip[ADDR_TEXT_MAX + 16];
 	const char		*text = a->path;
-	int			 fd;
+	int			 fd, err;
 
 	if (is_forbidden_extra(p, a))
 		return;
@@ -294,9 +297,16 @@ listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 		text = addr_text(&ss, ip, sizeof(ip));
 		fd = bind_ip(p, a, worker, &ss);
 	}
-	if (fd == -1)
-		cannot(p, a, text, errno);
-	add_bound(p, a, worker, fd, text);
+	err = errno;
+	if (fd != -1)
+		add_bound(p, a, worker, fd, text);
+	else if (kinds[a->kind].optional)
+		/* The log is not open yet. */
+		xasprintf(VEC_ADD(&p->cfg.warnings), CANNOT_LISTEN
+		    "; continuing without it", a->key, text, strerror(err),
+		    remedy(err, a));
+	else
+		cannot(p, a, text, err);
 }
 
 /*
@@ -365,7 +375,8 @@ listen_try(const struct listen_vec *running, const struct listen_addr *a)
 	char			 text[ADDR_TEXT_MAX + 16], *error = NULL;
 	int			 fd, err;
 
-	if (a->path != NULL || addr_parse(a->ip, a->port, &ss) == -1)
+	if (a->path != NULL || kinds[a->kind].optional ||
+	    addr_parse(a->ip, a->port, &ss) == -1)
 		return NULL;
 	addr_set_port(&ss, a->port);
 	(void)addr_text(&ss, text, sizeof(text));
@@ -440,8 +451,10 @@ listen_move(struct parent *p, const struct listen_vec *fresh, const char *from,
 	for (i = 0; i < p->nbound && rc == 0; i++) {
 		b = &p->bound[i];
 		if (b->ip != NULL && strcmp(b->ip, from) == 0 &&
-		    config_listens_on(fresh, b->kind, to))
-			rc = bind_again(p, b, to, &new[i]);
+		    config_listens_on(fresh, b->kind, to) &&
+		    bind_again(p, b, to, &new[i]) == -1 &&
+		    !kinds[b->kind].optional)
+			rc = -1;
 	}
 	for (i = 0; i < p->nbound; i++) {
 		b = &p->bound[i];

@@ -51,6 +51,7 @@ struct apid {
 	const struct http_hooks	*hooks;
 
 	struct http_server	*server;	/* http/server.h */
+	struct grpc_ports	*grpc;		/* grpc/ports.h */
 	struct responses	*responses;	/* http/response.h */
 	struct counters		*counters;	/* metrics/counters.h */
 	struct retry		*retry;		/* rpc/retry.h */

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include "apid/http/caller.h"
 #include "apid/http/conn_int.h"
@@ -54,6 +55,17 @@ listener_free(struct listener *l)
 	ev_io_free(l->arrivals);
 	ev_timer_free(l->timer);
 	free(l);
+}
+
+static struct listener *
+listener_find(struct apid *a, enum socket_kind kind)
+{
+	struct listener	*l;
+
+	SLIST_FOREACH(l, &a->server->listeners, entry)
+		if (l->kind == kind)
+			break;
+	return l;
 }
 
 /* Has the last client of a listener that was replaced gone? */
@@ -369,13 +381,11 @@ static void
 socket_header(struct request *r)
 {
 	const union MHD_DaemonInfo	*info;
-	struct listener			*l;
+	struct listener			*l = listener_find(r->apid,
+					    SOCK_HTTP_UNIX);
 	struct sockaddr_un		 sun = { 0 };
 	socklen_t			 len = sizeof(sun) - 1;
 
-	SLIST_FOREACH(l, &r->apid->server->listeners, entry)
-		if (l->kind == SOCK_HTTP_UNIX)
-			break;
 	if (l != NULL && (info = MHD_get_daemon_info(l->mhd,
 	    MHD_DAEMON_INFO_LISTEN_FD)) != NULL && getsockname(info->listen_fd,
 	    (struct sockaddr *)&sun, &len) == 0 && sun.sun_path[0] == '/')
@@ -655,7 +665,7 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 		flags |= MHD_USE_TLS;
 		priorities = https_priorities(&a->http.tls);
 		https_options(&a->http.tls, priorities, tls);
-	} else if (kind == SOCK_WATCHES) {
+	} else if (kind == SOCK_WATCHES || kind == SOCK_SIDECAR_TCP) {
 		flags |= MHD_USE_NO_LISTEN_SOCKET;
 		source[0].option = MHD_OPTION_END;
 	}
@@ -701,6 +711,29 @@ listener_open(struct apid *a, int fd, enum socket_kind kind)
 	log_info("HTTPS waits until the servers have issued a certificate");
 	a->server->parked[a->server->nparked++] = fd;
 	return 0;
+}
+
+int
+listener_open_sidecars(struct apid *a)
+{
+	return listener_find(a, SOCK_SIDECAR_TCP) != NULL ? 0 :
+	    listener_start(a, -1, SOCK_SIDECAR_TCP);
+}
+
+void
+listener_adopt_sidecar(struct apid *a, int fd,
+    const struct sockaddr_storage *addr)
+{
+	struct listener	*l = listener_find(a, SOCK_SIDECAR_TCP);
+
+	if (l == NULL) {
+		close(fd);	/* the process is about to exit */
+		return;
+	}
+	/* The library closes a connection that it cannot take. */
+	(void)MHD_add_connection(l->mhd, fd, (const struct sockaddr *)addr,
+	    addr_len(addr));
+	l->kick = true;
 }
 
 bool

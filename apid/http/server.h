@@ -11,11 +11,12 @@
 #include <bsd/sys/queue.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/socket.h>
 
 #include "apid/http/context.h"
 #include "common/types/msg.h"
 
-#define LISTENERS_MAX 17	/* sockets, including that of the watches */
+#define LISTENERS_MAX 33	/* sockets, including that of the watches */
 
 struct loop_report;
 
@@ -43,6 +44,11 @@ void http_server_report(const struct http_server *, struct loop_report *);
  * Without a certificate, HTTPS clients wait until listeners_renew() has one.
  */
 int listener_open(struct apid *, int fd, enum socket_kind);
+/* Prepares for listener_adopt_sidecar().  Logs and returns -1 on failure. */
+int listener_open_sidecars(struct apid *);
+/* Takes an HTTP/1 connection of the port that sidecars share with gRPC. */
+void listener_adopt_sidecar(struct apid *, int fd,
+    const struct sockaddr_storage *);
 /*
  * Replaces the TLS listeners after a reload, so that new connections get the
  * new certificates.  Returns false if no listener is open yet.

@@ -31,7 +31,7 @@ put(struct gauges *g, const char *section, const char *name, const char *which,
 	if ((row = metric_row_find(full)) == NULL ||
 	    !metric_row_shown(row, g->conf))
 		return;
-	/* disco has no gRPC port of the kind that Consul calls external. */
+	/* The ports that Consul calls external are not counted. */
 	if (row->label == LABEL_SERVER_TYPE)
 		which = "internal";
 	g->gauge = xreallocarray(g->gauge, g->n + 1, sizeof(*g->gauge));

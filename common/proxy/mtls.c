@@ -37,12 +37,13 @@ struct mtls_keys {
 	struct session_cache			 sessions;
 	struct strs				 domains;
 	unsigned				 refs;
+	bool					 has_roots;
 };
 
 struct session {
 	gnutls_session_t	 tls;
 	struct mtls_keys	*keys;
-	mtls_check_fn		*check;
+	mtls_check_fn		*check;		/* NULL outside the mesh */
 	void			*arg;
 	const char		*peer_purpose;	/* the OID that it must have */
 	struct wbuf		 out;		/* records; see push() */
@@ -69,11 +70,11 @@ datum_of(const char *text)
 
 static int
 load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
-    gnutls_datum_t roots)
+    gnutls_datum_t roots, const char *priorities)
 {
 	int status;
 
-	status = gnutls_priority_init(&keys->priorities, PRIORITIES, NULL);
+	status = gnutls_priority_init(&keys->priorities, priorities, NULL);
 	if (status < 0)
 		return status;
 	status = gnutls_session_ticket_key_generate(&keys->ticket_key);
@@ -84,7 +85,7 @@ load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
 		return status;
 	status = gnutls_certificate_set_x509_key_mem(keys->credentials, &cert,
 	    &key, GNUTLS_X509_FMT_PEM);
-	if (status < 0)
+	if (status < 0 || !keys->has_roots)
 		return status;
 	status = gnutls_certificate_set_x509_trust_mem(keys->credentials,
 	    &roots, GNUTLS_X509_FMT_PEM);
@@ -92,21 +93,33 @@ load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
 }
 
 struct mtls_keys *
-mtls_keys_new(const char *cert, const char *key, const char *roots,
-    const struct strs *domains, const char **error)
+mtls_keys_for_server(const char *cert, const char *key, const char *roots,
+    const char *priorities, const char **error)
 {
 	struct mtls_keys	*keys = xcalloc(1, sizeof(*keys));
 	int			 status;
 
 	keys->refs = 1;
-	strs_copy(&keys->domains, domains);
+	keys->has_roots = roots != NULL;
 	status = load_keys(keys, datum_of(cert), datum_of(key),
-	    datum_of(roots));
+	    datum_of(roots), priorities);
 	if (status >= 0)
 		return keys;
 	*error = gnutls_strerror(status);
 	mtls_keys_unref(keys);
 	return NULL;
+}
+
+struct mtls_keys *
+mtls_keys_new(const char *cert, const char *key, const char *roots,
+    const struct strs *domains, const char **error)
+{
+	struct mtls_keys *keys = mtls_keys_for_server(cert, key,
+	    str_or(roots, ""), PRIORITIES, error);
+
+	if (keys != NULL)
+		strs_copy(&keys->domains, domains);
+	return keys;
 }
 
 struct mtls_keys *
@@ -196,7 +209,7 @@ on_certificate(gnutls_session_t tls)
 	struct identity	 id = { 0 };
 	const char	*error;
 
-	if ((error = verify_chain(s)) == NULL) {
+	if ((error = verify_chain(s)) == NULL && s->check != NULL) {
 		read_identity(s, &id);
 		if (id.role != IDENTITY_SERVICE)
 			error = "the peer's certificate names no service";
@@ -286,7 +299,8 @@ static int
 end_handshake(struct session *s)
 {
 	if (!gnutls_session_is_resumed(s->tls)) {
-		s->owes_ticket = s->peer == 0 && is_tls13(s->tls);
+		s->owes_ticket = s->peer == 0 && s->check != NULL &&
+		    is_tls13(s->tls);
 		return 0;
 	}
 	return is_tls13(s->tls) ? on_certificate(s->tls) :
@@ -569,6 +583,23 @@ mtls_connect(struct stream *stream, struct mtls_keys *keys, const char *sni,
 	/* Only gateways read the name, so one that is not valid is left out. */
 	(void)gnutls_server_name_set(s->tls, GNUTLS_NAME_DNS, sni, strlen(sni));
 	offer_session(s, stream_peer(stream), sni);
+	stream_secure(stream, &layer, s, secured);
+}
+
+void
+mtls_serve_h2(struct stream *stream, struct mtls_keys *keys, stream_fn *secured)
+{
+	gnutls_datum_t	 h2 = datum_of("h2");
+	struct session	*s = session_new(keys, GNUTLS_SERVER |
+			    GNUTLS_NO_TICKETS, NULL, NULL);
+
+	s->peer_purpose = GNUTLS_KP_TLS_WWW_CLIENT;
+	if (keys->has_roots)
+		gnutls_certificate_server_set_request(s->tls,
+		    GNUTLS_CERT_REQUIRE);
+	else
+		gnutls_session_set_verify_function(s->tls, NULL);
+	(void)gnutls_alpn_set_protocols(s->tls, &h2, 1, 0);
 	stream_secure(stream, &layer, s, secured);
 }
 

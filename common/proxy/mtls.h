@@ -25,6 +25,12 @@ struct mtls_keys;
  */
 struct mtls_keys *mtls_keys_new(const char *cert, const char *key,
     const char *roots, const struct strs *domains, const char **error);
+/*
+ * The same for mtls_serve_h2(), outside the mesh.  Clients need a certificate
+ * only if roots is not NULL, and it may have any name.
+ */
+struct mtls_keys *mtls_keys_for_server(const char *cert, const char *key,
+    const char *roots, const char *priorities, const char **error);
 /* Adds a reference, and returns the keys. */
 struct mtls_keys *mtls_keys_ref(struct mtls_keys *);
 /* Connections that use the keys hold their own reference.  Accepts NULL. */
@@ -46,6 +52,9 @@ void mtls_connect(struct stream *, struct mtls_keys *, const char *sni,
  * Any other caller is accepted without a protocol.
  */
 void mtls_select_http2(struct stream *);
+
+/* Starts the handshake of an HTTP/2 server.  It does not resume sessions. */
+void mtls_serve_h2(struct stream *, struct mtls_keys *, stream_fn *secured);
 
 /*
  * Returns true if the peer closed the connection before it began a handshake,

@@ -5,26 +5,10 @@
 #ifndef COMMON_SUBSCRIBE_SUBSCRIBE_H
 #define COMMON_SUBSCRIBE_SUBSCRIBE_H
 
+#include "common/grpc/status.h"
 #include "common/types/rpc.h"
 
 #define SUBSCRIBE_PATH "/subscribe.StateChangeSubscription/Subscribe"
-
-/* A message follows a flag for compression and four bytes of length. */
-#define GRPC_PREFIX_LEN 5
-
-/* The status codes of gRPC that disco sends. */
-enum grpc_status {
-	GRPC_OK = 0,
-	GRPC_UNKNOWN = 2,
-	GRPC_INVALID_ARGUMENT = 3,
-	GRPC_PERMISSION_DENIED = 7,
-	GRPC_RESOURCE_EXHAUSTED = 8,
-	GRPC_FAILED_PRECONDITION = 9,
-	GRPC_ABORTED = 10,	/* the client starts again with index 0 */
-	GRPC_UNIMPLEMENTED = 12,
-	GRPC_INTERNAL = 13,
-	GRPC_UNAVAILABLE = 14
-};
 
 enum subscribe_topic {
 	TOPIC_HEALTH = 1,	/* the instances of a service */

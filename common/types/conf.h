@@ -346,6 +346,8 @@ const char *conf_collector(const struct conf_metrics *, enum collector);
 	F(T, BOOL, , pretty, "pretty", 0, NULL) /* JSON always indented */ \
 	F(T, STR, , ui_path, "ui_path", 0, NULL)	/* NULL: no page */ \
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)	/* if there is HTTPS */ \
+	F(T, BOOL, , grpc, "grpc", 0, NULL)	/* its methods are served */ \
+	F(T, STRUCT, conf_tls, grpc_tls, "grpc_tls", 0, NULL)		\
 	F(T, BOOL, , acl, "acl", 0, NULL)	/* access control is on */ \
 	F(T, BOOL, , acl_default_allow, "acl_default_allow", 0, NULL)	\
 	F(T, BOOL, , replicate_tokens, "replicate_tokens", 0, NULL)	\

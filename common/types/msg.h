@@ -35,7 +35,8 @@ enum socket_kind {
 	SOCK_RPC_TCP,						/* rpcd */
 	SOCK_DNS_UDP, SOCK_DNS_TCP,				/* dnsd */
 	SOCK_HTTP_TCP, SOCK_HTTPS_TCP, SOCK_HTTP_UNIX,		/* apid */
-	SOCK_SIDECAR_TCP,		/* apid: only the routes for sidecars */
+	SOCK_SIDECAR_TCP,		/* apid: the routes for sidecars, and gRPC */
+	SOCK_GRPC_TCP, SOCK_GRPC_TLS,				/* apid */
 	/*
 	 * apid and execd each get one end of a datagram socket pair.  A watch
 	 * connects to the HTTP API by sending a descriptor through it.

@@ -324,6 +324,9 @@ kind_name(enum socket_kind kind)
 		return "HTTPS";
 	case SOCK_SIDECAR_TCP:
 		return "sidecar API";
+	case SOCK_GRPC_TCP:
+	case SOCK_GRPC_TLS:
+		return "gRPC";
 	case SOCK_WATCHES:
 		break;			/* nothing listens there */
 	}
@@ -501,11 +504,37 @@ sidecar_listeners(const struct values *v, const struct config_env *env,
 		    "there is no port for it; set ports.grpc, usually to 8502");
 		return;
 	}
+	if (v_str(v, KEY_ADDR_GRPC) == NULL)
+		strs_add(&list, "127.0.0.1");
 	addr_list(v, KEY_ADDR_GRPC, KEY_ADDR_GRPC, false, env, &list, p);
 	for (i = 0; i < list.n; i++)
 		add_listener(c, SOCK_SIDECAR_TCP, list.item[i], (uint16_t)port,
 		    "ports.grpc");
 	strs_clear(&list);
+}
+
+/* A server can work without gRPC, so a wrong address is only a warning. */
+static void
+grpc_listeners(const struct values *v, const struct config_env *env,
+    struct config *c, enum socket_kind kind)
+{
+	bool tls = kind == SOCK_GRPC_TLS;
+	enum key port = tls ? KEY_PORT_GRPC_TLS : KEY_PORT_GRPC;
+	struct problems own = { 0 };
+	struct strs list = { 0 };
+	size_t i;
+
+	if (v_num(v, port) <= 0)
+		return;
+	addr_list(v, tls ? KEY_ADDR_GRPC_TLS : KEY_ADDR_GRPC, KEY_CLIENT_ADDR,
+	    false, env, &list, &own);
+	for (i = 0; i < own.line.n; i++)
+		warning(&c->warnings, NULL, "%s", own.line.item[i]);
+	for (i = 0; i < list.n; i++)
+		add_listener(c, kind, list.item[i], (uint16_t)v_num(v, port),
+		    config_keys[port].path);
+	strs_clear(&list);
+	strs_clear(&own.line);
 }
 
 static void
@@ -606,4 +635,9 @@ addr_listeners(const struct values *v, const struct config_env *env,
 		sidecar_listeners(v, env, c, p);
 	if (p->line.n == 0)
 		find_clashes(v, c, p);
+	/* These come last, and yield to any other use of their port. */
+	if (v_bool(v, KEY_SERVER) && !v_bool(v, KEY_SIDECAR_API))
+		grpc_listeners(v, env, c, SOCK_GRPC_TCP);
+	if (v_bool(v, KEY_SERVER) && !c->grpc_tls_unusable)
+		grpc_listeners(v, env, c, SOCK_GRPC_TLS);
 }

@@ -100,7 +100,8 @@ compare_certificates(const struct comparison *c)
 	if (old->secured || new->secured || old->has_kept || old->https_enrolls)
 		return;
 	if (!same_certificates(&old->rpc.tls, &new->rpc.tls) ||
-	    !same_certificates(&old->http.tls, &new->http.tls))
+	    !same_certificates(&old->http.tls, &new->http.tls) ||
+	    !same_certificates(&old->http.grpc_tls, &new->http.grpc_tls))
 		report(c, CHANGE_RELOADS, "cert_file", "The certificates in "
 		    "the files are not those in use.");
 }

@@ -70,6 +70,7 @@ struct config {
 	bool			 has_kept;
 	bool			 https_enrolls;	/* HTTPS uses the certificate
 						   from auto_encrypt */
+	bool			 grpc_tls_unusable;
 	char			*restore;	/* what a new log begins with */
 	bool			 restore_found;	/* not named: it was there */
 	char			*run_dir;

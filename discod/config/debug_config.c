@@ -689,7 +689,9 @@ config_debug(const struct values *v, const struct config *c)
 	/* Over HTTPS, Nomad takes the port for its sidecars from this field. */
 	if (consul_version_has(v_str(v, KEY_VERSION), CONSUL_GRPC_TLS_PORT)) {
 		jw_key(n.jw, "GRPCTLSPort");
-		show_value(n.jw, KEY_PORT_GRPC, v, c, true);
+		show_value(n.jw, c->http.grpc_tls.cert != NULL &&
+		    !v_bool(v, KEY_SIDECAR_API) ? KEY_PORT_GRPC_TLS :
+		    KEY_PORT_GRPC, v, c, true);
 	}
 	jw_end_obj(n.jw);
 	return redact_document(n.jw);

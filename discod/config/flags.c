@@ -52,7 +52,7 @@
 	F("f", "", FOREGROUND,						\
 	    "stay in the foreground and log to the terminal")		\
 	F("grpc-port", " port", PORT_GRPC,				\
-	    "port for connect.sidecar_api")				\
+	    "port for gRPC and connect.sidecar_api")			\
 	F("grpc-tls-port", " port", PORT_GRPC,				\
 	    "the same as -grpc-port")					\
 	F("http-port", " port", PORT_HTTP, "port for the HTTP API")	\

@@ -105,7 +105,8 @@ void
 config_public_secrets(const struct config *c, struct strs *files)
 {
 	static const enum key keys[] = {
-		KEY_KEY_FILE, KEY_RPC_KEY, KEY_HTTPS_KEY, KEY_AUTO_CONFIG_FILE
+		KEY_KEY_FILE, KEY_RPC_KEY, KEY_HTTPS_KEY, KEY_GRPC_KEY,
+		KEY_AUTO_CONFIG_FILE
 	};
 
 	for (size_t i = 0; i < c->with_secrets.n; i++)

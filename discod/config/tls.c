@@ -44,7 +44,7 @@ key_text(const struct values *v, enum key key, const struct config_env *env,
 	if (path == NULL)
 		return NULL;
 	if (key == KEY_CA_PATH || key == KEY_RPC_CA_PATH ||
-	    key == KEY_HTTPS_CA_PATH)
+	    key == KEY_HTTPS_CA_PATH || key == KEY_GRPC_CA_PATH)
 		text = pem_read_dir(path, why, sizeof(why));
 	else
 		text = pem_read(path, why, sizeof(why));
@@ -129,6 +129,17 @@ keys_https(const struct values *v)
 	};
 
 	return keys_of(v, &own, KEY_VERIFY_IN_HTTPS);
+}
+
+static struct tls_keys
+keys_grpc(const struct values *v)
+{
+	static const struct tls_keys	own = {
+		KEY_GRPC_CA_FILE, KEY_GRPC_CA_PATH, KEY_GRPC_CERT, KEY_GRPC_KEY,
+		KEY_GRPC_MIN, KEY_GRPC_SUITES, KEY_GRPC_IN, KEY_MAX, KEY_MAX
+	};
+
+	return keys_of(v, &own, KEY_VERIFY_IN);
 }
 
 bool
@@ -312,16 +323,15 @@ check_certs(const struct values *v, const struct config *c,
 
 /* Whom a certificate for HTTPS is good for, browsers and tools say. */
 static void
-check_https_certs(const struct values *v, const struct conf_tls *t,
-    struct problems *p)
+check_api_certs(const struct values *v, const struct tls_keys *k,
+    const struct conf_tls *t, struct problems *p)
 {
-	struct tls_keys		k = keys_https(v);
 	struct sources_text	s = { 0 };
 	struct strs		hard = { 0 }, soft = { 0 };
 	struct certs		certs;
 	size_t			i;
 
-	certs_of(&certs, &s, v, &k, t, NULL);
+	certs_of(&certs, &s, v, k, t, NULL);
 	certs_check(&certs, &hard, &soft);
 	for (i = 0; i < hard.n; i++)
 		problem(p, NULL, "%s", hard.item[i]);
@@ -339,10 +349,29 @@ https_differs(const struct values *v)
 	return a.ca_file != b.ca_file || a.cert != b.cert;
 }
 
+/* Returns the earlier of `first` and the end of a port's own certificates. */
+static int64_t
+api_expiring(const struct config *c, struct tls_keys k,
+    const struct conf_tls *t, int64_t first, bool past, struct strs *lines)
+{
+	struct tls_keys		rpc = keys_rpc(c->values);
+	struct sources_text	s = { 0 };
+	struct certs		certs;
+	int64_t			ends;
+
+	if (t->cert == NULL || v_str(c->values, k.cert) == NULL ||
+	    (k.ca_file == rpc.ca_file && k.cert == rpc.cert))
+		return first;
+	certs_of(&certs, &s, c->values, &k, t, NULL);
+	ends = certs_expiring(&certs, past, lines);
+	sources_text_clear(&s);
+	return ends < first ? ends : first;
+}
+
 int64_t
 config_expiring(const struct config *c, bool past, struct strs *lines)
 {
-	int64_t			first, ends;
+	int64_t			first;
 	struct tls_keys		k = keys_rpc(c->values);
 	struct sources_text	s = { 0 };
 	struct certs		certs;
@@ -352,15 +381,10 @@ config_expiring(const struct config *c, bool past, struct strs *lines)
 		certs.cert = NULL;	/* it is renewed in time */
 	first = certs_expiring(&certs, past, lines);
 	sources_text_clear(&s);
-	k = keys_https(c->values);
-	if (c->http.tls.cert == NULL || v_str(c->values, k.cert) == NULL ||
-	    !https_differs(c->values))
-		return first;
-	memset(&s, 0, sizeof(s));
-	certs_of(&certs, &s, c->values, &k, &c->http.tls, NULL);
-	ends = certs_expiring(&certs, past, lines);
-	sources_text_clear(&s);
-	return ends < first ? ends : first;
+	first = api_expiring(c, keys_https(c->values), &c->http.tls, first,
+	    past, lines);
+	return api_expiring(c, keys_grpc(c->values), &c->http.grpc_tls, first,
+	    past, lines);
 }
 
 /* ---- for the children ---- */
@@ -413,7 +437,41 @@ read_https(struct conf_tls *t, const struct values *v,
 	if (k.in != other.in || https_differs(v))
 		check_keys(v, &k, t, p);
 	if (p->line.n == 0 && https_differs(v))
-		check_https_certs(v, t, p);
+		check_api_certs(v, &k, t, p);
+}
+
+/*
+ * A server can work without gRPC, so at the start a fault only disables the
+ * port.  A reload must not take the certificate from a port that is open.
+ */
+static void
+read_grpc(const struct values *v, const struct config_env *env,
+    struct config *c, struct problems *p)
+{
+	struct tls_keys	 k = keys_grpc(v);
+	struct conf_tls	*t = &c->http.grpc_tls;
+	struct problems	 own = { 0 };
+	struct strs	 repeated = { 0 };
+
+	read_texts(t, v, &k, env, &repeated, &own);
+	strs_clear(&repeated);
+	if (own.line.n == 0)
+		check_keys(v, &k, t, &own);
+	if (own.line.n == 0 && t->cert == NULL)
+		problem(&own, NULL, "there is no certificate; set "
+		    "tls.grpc.cert_file and tls.grpc.key_file");
+	if (own.line.n == 0)
+		check_api_certs(v, &k, t, &own);
+	if (own.line.n == 0)
+		return;
+	if (env->running != NULL && env->running->http.grpc_tls.cert != NULL)
+		problem(p, NULL, "ports.grpc_tls: %s", own.line.item[0]);
+	else
+		warning(&c->warnings, v_where(v, KEY_PORT_GRPC_TLS),
+		    "ports.grpc_tls is disabled: %s", own.line.item[0]);
+	c->grpc_tls_unusable = true;
+	schema_clear(&conf_tls_schema, t);
+	strs_clear(&own.line);
 }
 
 static void
@@ -499,4 +557,7 @@ tls_build(const struct values *v, const struct config_env *env,
 		schema_clear(&conf_tls_schema, &c->http.tls);
 	else if (c->http.tls.cert == NULL && is_issued(v))
 		https_use_issued(v, c);
+	c->http.grpc = v_bool(v, KEY_SERVER);
+	if (c->http.grpc && v_num(v, KEY_PORT_GRPC_TLS) > 0)
+		read_grpc(v, env, c, p);
 }

@@ -84,6 +84,7 @@ static const struct { enum key key; const char *words; } choices[] = {
 	{ KEY_TLS_MIN, VERSIONS },
 	{ KEY_RPC_MIN, VERSIONS },
 	{ KEY_HTTPS_MIN, VERSIONS },
+	{ KEY_GRPC_MIN, VERSIONS },
 	{ KEY_SANDBOX, "required optional" },
 	{ KEY_LIM_MODE, "disabled permissive enforcing" },
 };

@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/stream/grpc.h"
+#include "common/grpc/grpc.h"
 #include "common/base/util.h"
 
 #define PREFACE		"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define STREAMS_MAX	8
+#define REQUEST_MAX	4096
 #define PIECE		61	/* bytes of input between two outputs */
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -19,6 +20,7 @@ struct response {
 	struct grpc_call	*call;
 	size_t			 left;
 	bool			 ends;
+	enum grpc_status	 status;
 	bool			 revoked;	/* is ended at the next input */
 };
 
@@ -52,17 +54,27 @@ slot_of(const struct response *r)
 	abort();
 }
 
+static enum grpc_status
+on_route(const char *path, const char **message, void *arg)
+{
+	(void)arg;
+	*message = "unknown";
+	return strstr(path, "Subscribe") != NULL ? GRPC_OK : GRPC_UNIMPLEMENTED;
+}
+
 static void *
 on_open(struct grpc_call *call, const uint8_t *p, size_t n, void *arg)
 {
 	struct response	*r = xcalloc(1, sizeof(*r));
 
 	(void)arg;
-	if (n > GRPC_REQUEST_MAX)
+	if (n > REQUEST_MAX || grpc_call_path(call) == NULL ||
+	    strlen(str_or(grpc_call_token(call), "")) > GRPC_HEADER_MAX)
 		abort();
 	r->call = call;
 	r->left = n * 1000;
 	r->ends = n > 0 && p[n - 1] % 2 == 0;
+	r->status = r->ends && p[n - 1] % 4 == 0 ? GRPC_ABORTED : GRPC_OK;
 	r->revoked = n > 0 && p[n - 1] % 4 == 3;
 	*slot_of(NULL) = r;
 	return r;
@@ -77,8 +89,8 @@ on_read(void *handle, uint8_t *buf, size_t len, enum grpc_status *status,
 
 	memset(buf, 0, n);
 	r->left -= n;
-	*status = r->ends ? GRPC_ABORTED : GRPC_OK;
-	*message = "100% over\n";
+	*status = r->status;
+	*message = r->ends ? "100% over\n" : NULL;
 	return n;
 }
 
@@ -120,7 +132,8 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	static const struct grpc_ops ops = {
-		on_admit, on_release, on_open, on_read, on_close, on_wake
+		on_admit, on_release, on_route, on_open, on_read, on_close,
+		on_wake, REQUEST_MAX, GRPC_STREAMS_MAX
 	};
 	struct grpc	*g = grpc_new(&ops, NULL);
 	bool		 open;

@@ -10,7 +10,7 @@
 
 #include "catalogd/mirror/channel.h"
 #include "catalogd/server/core/propose.h"
-#include "catalogd/server/stream/grpc.h"
+#include "common/grpc/grpc.h"
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/server/stream/subscription.h"
 #include "tests/unit/catalogd_random_catalog.h"
@@ -187,7 +187,9 @@ START_TEST(reset_flood_closes_the_connection)
 {
 	static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 	    "\0\0\0\4\0\0\0\0\0";
-	static const struct grpc_ops ops = { .admit = refuse_stream };
+	static const struct grpc_ops ops = {
+		.admit = refuse_stream, .streams_max = GRPC_STREAMS_MAX
+	};
 	struct grpc	*g = grpc_new(&ops, NULL);
 	uint32_t	 n = 0;
 

@@ -1,6 +1,6 @@
 /*
- * The gRPC connections of a server: moves bytes between their sockets and
- * grpc.c, and limits connections and streams.
+ * The gRPC connections of a server: connects their calls to subscriptions, and
+ * limits connections and streams.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,22 +9,22 @@
 #include <unistd.h>
 
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/stream/grpc.h"
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
-#include "common/net/stream.h"
+#include "common/grpc/grpc_socket.h"
 #include "common/privsep/loop_report.h"
 
 #define MEMORY_PER_STREAM	1024	/* of limits.stream_memory */
 #define STREAMS_PER_HOST	8192
-/* A connection stops taking events while this much waits for its socket. */
-#define OUTPUT_MAX		((size_t)32 << 10)
-/* Each read can queue responses, so a peer that does not read gets few. */
-#define INPUT_MAX		((size_t)16 << 10)
+#define REQUEST_MAX		4096	/* bytes */
 #define CONNS_DEFAULT		512	/* if the descriptor limit is unknown */
 #define WARN_MS			60000
+
+/* Consul's proxies call this, and take one status for "peering is off". */
+#define TRUST_BUNDLES_PATH "/hashicorp.consul.internal.peering." \
+	"PeeringService/TrustBundleListByService"
 
 /* The connections from one IP address. */
 struct host {
@@ -37,11 +37,7 @@ struct conn {
 	LIST_ENTRY(conn) entry;
 	struct server	*srv;
 	struct host	*host;
-	struct stream	*socket;
-	struct grpc	*grpc;
-	struct ev_job	*flush;
-	struct ev_timer	*more;		/* flushes again in the next turn */
-	bool		 full;		/* the last flush left some output */
+	struct grpc_socket socket;
 };
 
 struct listener {
@@ -106,6 +102,21 @@ on_release(void *arg)
 	c->srv->listener->nstreams--;
 }
 
+static enum grpc_status
+on_route(const char *path, const char **message, void *arg)
+{
+	(void)arg;
+	if (strcmp(path, SUBSCRIBE_PATH) == 0)
+		return GRPC_OK;
+	if (strcmp(path, TRUST_BUNDLES_PATH) == 0) {
+		*message = "cluster peering is not supported";
+		return GRPC_FAILED_PRECONDITION;
+	}
+	*message = "disco serves only change streams over gRPC; use the HTTP "
+	    "API of a disco agent";
+	return GRPC_UNIMPLEMENTED;
+}
+
 static void *
 on_open(struct grpc_call *call, const uint8_t *p, size_t n, void *arg)
 {
@@ -125,7 +136,7 @@ on_read(void *handle, uint8_t *buf, size_t len, enum grpc_status *status,
 	struct subscriber	*s = handle;
 
 	*status = s->status;
-	*message = s->message;
+	*message = s->status == GRPC_OK ? NULL : str_or(s->message, "");
 	return subscriber_read(s, buf, len);
 }
 
@@ -140,13 +151,13 @@ on_wake(void *arg)
 {
 	struct conn	*c = arg;
 
-	if (!c->full)
-		ev_job_set(c->flush);
+	grpc_socket_wake(&c->socket);
 }
 
 static const struct grpc_ops grpc_ops = {
-	.admit = on_admit, .release = on_release, .open = on_open,
-	.read = on_read, .close = on_close, .wake = on_wake
+	.admit = on_admit, .release = on_release, .route = on_route,
+	.open = on_open, .read = on_read, .close = on_close, .wake = on_wake,
+	.request_max = REQUEST_MAX, .streams_max = GRPC_STREAMS_MAX
 };
 
 /* ---- connections ---- */
@@ -156,10 +167,7 @@ conn_free(struct conn *c)
 {
 	struct listener	*l = c->srv->listener;
 
-	grpc_free(c->grpc);
-	stream_free(c->socket);
-	ev_job_free(c->flush);
-	ev_timer_free(c->more);
+	grpc_socket_clear(&c->socket);
 	if (--c->host->nconns == 0) {
 		RB_REMOVE(host_tree, &l->hosts, c->host);
 		free(c->host);
@@ -170,65 +178,15 @@ conn_free(struct conn *c)
 }
 
 static void
-flush(void *arg)
+on_closed(const char *why, void *arg)
 {
 	struct conn	*c = arg;
-	const uint8_t	*p;
-	ssize_t		 n = 1;
 
-	while (stream_queued(c->socket) < OUTPUT_MAX &&
-	    (n = grpc_output(c->grpc, &p)) > 0)
-		stream_write(c->socket, p, (size_t)n);
-	c->full = n > 0;
-	if (n == -1) {
-		/* The peer still gets the GOAWAY frame. */
-		stream_finish(c->socket);
-		c->socket = NULL;
-		conn_free(c);
-	} else if (!c->full || grpc_control_frames(c->grpc) == 0)
-		stream_resume(c->socket);
-}
-
-static size_t
-on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
-{
-	struct conn	*c = arg;
-	const char	*why;
-
-	if ((why = grpc_input(c->grpc, p, n)) != NULL) {
+	if (why != NULL)
 		log_debug("change streams: client %s: closed: %s", c->host->ip,
 		    why);
-		conn_free(c);
-		return n;
-	}
-	/* Read no more until the responses to this have found room. */
-	if (c->full)
-		stream_pause(s);
-	on_wake(c);
-	return n;
+	conn_free(c);
 }
-
-static void
-on_drained(struct stream *s, void *arg)
-{
-	struct conn	*c = arg;
-
-	(void)s;
-	if (c->full)
-		ev_timer_set(c->more, NEXT_TURN_MS);
-}
-
-static void
-on_closed(struct stream *s, const char *why, void *arg)
-{
-	(void)s;
-	(void)why;
-	conn_free(arg);
-}
-
-static const struct stream_ops socket_ops = {
-	.data = on_data, .drained = on_drained, .closed = on_closed
-};
 
 static struct host *
 host_get(struct listener *l, const char *from)
@@ -261,11 +219,7 @@ listener_accept(struct server *srv, int fd, const char *from)
 	c->srv = srv;
 	c->host = host_get(l, from);
 	c->host->nconns++;
-	c->socket = stream_new(srv->ev, fd, &socket_ops, c);
-	stream_limit(c->socket, INPUT_MAX);
-	c->grpc = grpc_new(&grpc_ops, c);
-	c->flush = ev_job_new(srv->ev, flush, c);
-	c->more = ev_timer_new(srv->ev, flush, c);
+	grpc_socket_init(&c->socket, srv->ev, fd, &grpc_ops, on_closed, c);
 	LIST_INSERT_HEAD(&l->conns, c, entry);
 	l->nconns++;
 	on_wake(c);

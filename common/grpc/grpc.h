@@ -2,15 +2,17 @@
  * The server's side of one gRPC connection: HTTP/2 through nghttp2, and calls
  * with one request and a stream of responses.  It has no descriptor.
  */
-#ifndef CATALOGD_SERVER_STREAM_GRPC_H
-#define CATALOGD_SERVER_STREAM_GRPC_H
+#ifndef COMMON_GRPC_GRPC_H
+#define COMMON_GRPC_GRPC_H
 
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
-#include "common/subscribe/subscribe.h"
+#include "common/grpc/status.h"
 
 #define GRPC_STREAMS_MAX	8192	/* open at once on one connection */
-#define GRPC_REQUEST_MAX	4096	/* bytes of a request message */
+#define GRPC_HEADER_MAX		256	/* bytes of a path or a token */
 
 struct grpc;
 struct grpc_call;
@@ -20,19 +22,24 @@ struct grpc_ops {
 	bool	 (*admit)(void *arg);
 	/* Reports that an admitted stream has closed. */
 	void	 (*release)(void *arg);
-	/* Starts a Subscribe call, and returns a handle that is not NULL. */
+	/* Returns GRPC_OK to serve a path, or a refusal and its *message. */
+	enum grpc_status (*route)(const char *path, const char **message,
+		    void *arg);
+	/* Starts a call, and returns a handle that is not NULL. */
 	void	*(*open)(struct grpc_call *, const uint8_t *request, size_t,
 		    void *arg);
 	/*
 	 * Moves up to len bytes of messages into buf, and returns their number.
 	 * If there are none and the call has ended, it sets *status, and a
-	 * *message that lives until close().
+	 * *message that lives until close().  Until then *message is NULL.
 	 */
 	size_t	 (*read)(void *handle, uint8_t *buf, size_t len,
 		    enum grpc_status *status, const char **message);
 	void	 (*close)(void *handle);
 	/* Requests a later call of grpc_output(). */
 	void	 (*wake)(void *arg);
+	uint32_t  request_max;	/* bytes of a request message */
+	uint32_t  streams_max;	/* at most GRPC_STREAMS_MAX */
 };
 
 /* The ops are borrowed. */
@@ -48,6 +55,9 @@ const char *grpc_input(struct grpc *, const uint8_t *, size_t);
 ssize_t grpc_output(struct grpc *, const uint8_t **p);
 /* Returns how many frames other than DATA wait for grpc_output(). */
 size_t grpc_control_frames(struct grpc *);
+/* Only in open(): the call's path, and its x-consul-token or NULL. */
+const char *grpc_call_path(const struct grpc_call *);
+const char *grpc_call_token(const struct grpc_call *);
 /* Reports that read() has something new for a struct grpc_call. */
 void grpc_resume(void *call);
 /*

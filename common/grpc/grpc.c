@@ -1,9 +1,9 @@
 /*
- * gRPC over HTTP/2, as far as a server needs it for Subscribe.
+ * gRPC over HTTP/2, as far as disco's servers need it; see grpc.h.
  *
  * A call collects its one request message, and then responds with headers,
  * messages and trailers.  nghttp2 pulls the messages as flow control allows, so
- * they wait in the subscriber's queue and not here.
+ * they wait with the owner and not here.
  */
 #include <bsd/sys/queue.h>
 
@@ -12,9 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/stream/grpc.h"
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/grpc/grpc.h"
 
 /* The bytes of all incomplete requests on one connection. */
 #define PARTIAL_MAX	((size_t)64 << 10)
@@ -25,18 +26,14 @@
 #define RESET_BURST	((uint64_t)2 * GRPC_STREAMS_MAX)
 #define RESET_RATE	256
 
-/* Consul's proxies call this, and take one status for "peering is off". */
-#define TRUST_BUNDLES_PATH "/hashicorp.consul.internal.peering." \
-	"PeeringService/TrustBundleListByService"
-
-enum call_method { CALL_OTHER, CALL_SUBSCRIBE, CALL_TRUST_BUNDLES };
-
 struct grpc_call {
 	LIST_ENTRY(grpc_call)	 entry;
 	struct grpc		*grpc;
 	int32_t			 id;
-	enum call_method	 method;
-	struct wbuf		 request;	/* until it is complete */
+	/* These three are kept until the request is complete. */
+	char			*path, *token;
+	struct wbuf		 request;
+	bool			 routed;	/* route() has accepted it */
 	void			*handle;	/* from open(), or NULL */
 	bool			 responded;	/* more input is ignored */
 	bool			 deferred;	/* read() had nothing */
@@ -68,6 +65,11 @@ drop_request(struct grpc_call *c)
 		explicit_bzero(c->request.p, c->request.len);
 	wb_free(&c->request);
 	wb_init(&c->request, 0);
+	if (c->token != NULL)
+		explicit_bzero(c->token, strlen(c->token));
+	free(c->token);
+	free(c->path);
+	c->path = c->token = NULL;
 }
 
 static void
@@ -129,7 +131,7 @@ on_read(nghttp2_session *session, int32_t id, uint8_t *buf, size_t len,
 	struct grpc		*g = arg;
 	struct grpc_call	*c = source->ptr;
 	enum grpc_status	 status = GRPC_OK;
-	const char		*message = "";
+	const char		*message = NULL;
 	size_t			 n;
 
 	(void)session;
@@ -137,7 +139,7 @@ on_read(nghttp2_session *session, int32_t id, uint8_t *buf, size_t len,
 		return NGHTTP2_ERR_DEFERRED;
 	if ((n = g->ops->read(c->handle, buf, len, &status, &message)) > 0)
 		return (ssize_t)n;
-	if (status == GRPC_OK) {
+	if (message == NULL) {
 		c->deferred = true;
 		return NGHTTP2_ERR_DEFERRED;
 	}
@@ -163,6 +165,18 @@ respond(struct grpc_call *c, const uint8_t *request, size_t len)
 	drop_request(c);
 	return nghttp2_submit_response(g->session, c->id, nv, NELEM(nv),
 	    &data) == 0 ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+}
+
+const char *
+grpc_call_path(const struct grpc_call *c)
+{
+	return c->path;
+}
+
+const char *
+grpc_call_token(const struct grpc_call *c)
+{
+	return c->token;
 }
 
 void
@@ -236,15 +250,22 @@ on_header(nghttp2_session *session, const nghttp2_frame *frame,
     size_t value_len, uint8_t flags, void *arg)
 {
 	struct grpc_call	*c = pending_call(session, frame->hd.stream_id);
+	char			**field;
 
 	(void)flags;
 	(void)arg;
-	if (c == NULL || !is_text(name, name_len, ":path"))
+	if (c == NULL)
 		return 0;
-	if (is_text(value, value_len, SUBSCRIBE_PATH))
-		c->method = CALL_SUBSCRIBE;
-	else if (is_text(value, value_len, TRUST_BUNDLES_PATH))
-		c->method = CALL_TRUST_BUNDLES;
+	if (is_text(name, name_len, ":path"))
+		field = &c->path;
+	else if (is_text(name, name_len, "x-consul-token"))
+		field = &c->token;
+	else
+		return 0;
+	/* A longer value is cut, and then matches nothing. */
+	if (*field == NULL)
+		*field = xmemdup_str(value, value_len < GRPC_HEADER_MAX ?
+		    value_len : GRPC_HEADER_MAX);
 	return 0;
 }
 
@@ -259,7 +280,7 @@ on_chunk(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *p,
 	bool			 compressed;
 
 	(void)flags;
-	if (c == NULL)
+	if (c == NULL || !c->routed)
 		return 0;
 	wb_bytes(&c->request, p, n);
 	g->partial += n;
@@ -269,7 +290,7 @@ on_chunk(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *p,
 	if (compressed)
 		return refuse(c, GRPC_UNIMPLEMENTED,
 		    "compressed requests are not supported");
-	if (len > GRPC_REQUEST_MAX)
+	if (len > g->ops->request_max)
 		return refuse(c, GRPC_RESOURCE_EXHAUSTED, "request too large");
 	if (rb_ok(&r) && r.n >= len)
 		return respond(c, r.p, len);
@@ -282,18 +303,18 @@ on_chunk(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *p,
 static int
 on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 {
+	struct grpc		*g = arg;
 	struct grpc_call	*c = pending_call(session, frame->hd.stream_id);
+	enum grpc_status	 status;
+	const char		*message;
 
-	(void)arg;
 	if (c == NULL || (frame->hd.type != NGHTTP2_HEADERS &&
 	    frame->hd.type != NGHTTP2_DATA))
 		return 0;
-	if (c->method == CALL_TRUST_BUNDLES)
-		return refuse(c, GRPC_FAILED_PRECONDITION,
-		    "cluster peering is not supported");
-	if (c->method != CALL_SUBSCRIBE)
-		return refuse(c, GRPC_UNIMPLEMENTED, "disco serves only change "
-		    "streams over gRPC; use the HTTP API of a disco agent");
+	if (!c->routed && (status = g->ops->route(str_or(c->path, ""),
+	    &message, g->arg)) != GRPC_OK)
+		return refuse(c, status, message);
+	c->routed = true;
 	if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)
 		return refuse(c, GRPC_INTERNAL, "the request is incomplete");
 	return 0;
@@ -336,8 +357,8 @@ on_close(nghttp2_session *session, int32_t id, uint32_t error, void *arg)
 struct grpc *
 grpc_new(const struct grpc_ops *ops, void *arg)
 {
-	static const nghttp2_settings_entry settings[] = {
-		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, GRPC_STREAMS_MAX }
+	const nghttp2_settings_entry	 settings[] = {
+		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, ops->streams_max }
 	};
 	struct grpc			*g = xcalloc(1, sizeof(*g));
 	nghttp2_session_callbacks	*cb;
