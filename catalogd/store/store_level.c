@@ -248,6 +248,12 @@ visit_session_check(const struct node *n, const struct health_check *c, void *x)
 	return report_if(check_is_for_session(c), n->node, c->check_id, x);
 }
 
+static bool
+visit_kubernetes(const struct acl_auth_method *m, void *x)
+{
+	return report_if(str_equal(m->type, "kubernetes"), m->name, NULL, x);
+}
+
 /* A root has a SigningCert if hosts get certificates from an intermediate. */
 static void
 find_host_intermediates(const struct store *s, struct search *x)
@@ -294,6 +300,10 @@ static const struct store_feature several_ports = { 6,
     "services with several ports", "register them with one port" };
 static const struct store_feature session_checks = { LEVEL_SESSION_CHECKS,
     "checks that follow a session", "deregister them" };
+/* Older versions store these too, but logins with them fail. */
+static const struct store_feature kubernetes_methods = { 8,
+    "auth methods of the type kubernetes", "move their users to another auth "
+    "method, and delete them" };
 /* A downgrade drops the virtual addresses, which only these sidecars need. */
 static const struct store_feature transparent_sidecars = { LEVEL_VIRTUAL,
     "transparent sidecars", "list their upstreams and remove the mode, or "
@@ -323,6 +333,9 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 	x.feature = &session_checks;
 	if (session_checks.since > level)
 		store_each_check(s, NULL, visit_session_check, &x);
+	x.feature = &kubernetes_methods;
+	if (kubernetes_methods.since > level)
+		store_each_acl_auth_method(s, visit_kubernetes, &x);
 	x.feature = &transparent_sidecars;
 	if (transparent_sidecars.since > level && store_virtual_enabled(s))
 		store_each_service(s, NULL, NULL, visit_transparent, &x);

@@ -76,8 +76,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "External CAs and check types",
 	    "Vault and AWS do not sign; OS service checks do not run.",
 	    { "provider", "check:os_service" }, NULL, NULL },
-	{ "Auth methods other than jwt", "Logins fail.", { "auth method" },
-	    NULL, NULL },
+	{ "Auth methods other than jwt and kubernetes", "Logins fail.",
+	    { "auth method" }, NULL, NULL },
 
 	{ "Leases", "They never expire, and their checks pass for ever.",
 	    { "lease" }, NULL, "" },
@@ -241,7 +241,7 @@ count_facts(struct tally *t, uint8_t type, struct rbuf *r)
 	    strcmp(f.provider, "consul") != 0)
 		sign = "provider";
 	else if (type == RECORD_AUTH_METHOD &&
-	    strcmp(str_or(f.type, ""), "jwt") != 0)
+	    !str_equal(f.type, "jwt") && !str_equal(f.type, "kubernetes"))
 		sign = "auth method";
 	else if (type == RECORD_KEY && f.ttl != 0)
 		sign = "key with TTL";

@@ -193,8 +193,7 @@ cmd_method_create(struct ctl *c, int argc, char **argv)
 	struct acl_view	 view = { .ctl = c };
 	const struct opt opts[] = {
 		{ "type", OPT_STR, &m.type, "<string>",
-		  "Type of the auth method. disco servers support jwt; "
-		  "kubernetes works only with Consul servers.", NULL },
+		  "Type of the auth method: jwt or kubernetes.", NULL },
 		METHOD_OPTIONS(m), ACL_META_OPTION(view), { 0 }
 	};
 	int		 rc;

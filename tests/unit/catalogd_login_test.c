@@ -118,12 +118,11 @@ START_TEST(checks_auth_methods)
 		{ "{}", "no Name is set" },
 		{ "{\"Name\":\"a b\"}", "invalid Name. Only alphanumeric "
 		    "characters, '-' and '_' are allowed" },
-		{ "{\"Name\":\"a\"}", "Type should be one of: [jwt]" },
+		{ "{\"Name\":\"a\"}", "Type should be one of: [jwt kubernetes]" },
 		{ "{\"Name\":\"a\",\"Type\":\"oidc\"}",
-		    "Type should be one of: [jwt]" },
-		{ "{\"Name\":\"a\",\"Type\":\"kubernetes\"}", "type "
-		    "\"kubernetes\" is not supported, because disco does not "
-		    "call the Kubernetes API" },
+		    "Type should be one of: [jwt kubernetes]" },
+		{ "{\"Name\":\"a\",\"Type\":\"kubernetes\"}",
+		    "Config.Host is required" },
 		{ "{\"Name\":\"a\",\"Type\":\"jwt\"}", "exactly one of "
 		    "'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' "
 		    "must be set for type \"jwt\"" },

@@ -229,7 +229,8 @@ END_TEST
 START_TEST(finds_auth_methods_that_stop_working)
 {
 	static const char	 state[] = "\x80" "\x1b\x81\xa4Type\xa3jwt"
-				    "\x1b\x81\xa4Type\xaakubernetes";
+				    "\x1b\x81\xa4Type\xaakubernetes"
+				    "\x1b\x81\xa4Type\xa4oidc";
 	size_t			 count[ADOPT_FEATURES];
 
 	ck_assert_int_eq(adopt_count_features((const uint8_t *)state,

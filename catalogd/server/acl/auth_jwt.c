@@ -6,127 +6,19 @@
 #include <openssl/pem.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "catalogd/server/acl/auth_method.h"
 #include "catalogd/server/core/reply.h"
 
 #define NO_KEYS_YET "the keys of the auth method have not been fetched yet"
-#define KUBERNETES "kubernetes"
 
 /* For PEM's reader, which would ask at the terminal for a passphrase. */
 static char no_phrase[] = "";
 
-/* ---- reading ---- */
-
-static const struct schema_field *
-field_of(const char *name)
-{
-	for (size_t i = 0; i < jwt_config_schema.nfields; i++)
-		if (strcasecmp(jwt_config_schema.fields[i].name, name) == 0)
-			return &jwt_config_schema.fields[i];
-	return NULL;
-}
-
-static char *
-unknown_keys(const struct json *config)
-{
-	const struct json *c;
-	struct wbuf w;
-
-	wb_init(&w, 0);
-	for (c = config->child; c != NULL; c = c->next)
-		if (field_of(c->key) == NULL)
-			wb_printf(&w, "%s%s", w.len == 0 ? "error decoding "
-			    "config: 1 error(s) decoding:\n\n* '' has invalid "
-			    "keys: " : ", ", c->key);
-	if (w.len > 0)
-		return wb_detach_str(&w);
-	wb_free(&w);
-	return NULL;
-}
-
-/* A single text need not stand in a list. */
-static void
-wrap(struct json *c)
-{
-	struct json *only = json_new(JSON_STRING, NULL, 0, c->str, c->len);
-
-	json_set_str(c, NULL);
-	c->type = JSON_ARRAY;
-	c->child = c->last = only;
-}
-
-/*
- * Consul takes numbers for texts, and texts for numbers, and keeps them as they
- * came.
- */
-static void
-adapt(struct json *config)
-{
-	enum schema_kind kind;
-	struct json *c, *item;
-
-	for (c = config->child; c != NULL; c = c->next) {
-		kind = field_of(c->key)->kind;
-		if (kind == K_DUR && c->type == JSON_STRING &&
-		    c->str[strspn(c->str, "-0123456789")] == '\0')
-			c->type = JSON_NUMBER;
-		if (kind != K_DUR && c->type == JSON_NUMBER)
-			c->type = JSON_STRING;
-		for (item = c->child; item != NULL; item = item->next)
-			if (item->type == JSON_NUMBER)
-				item->type = JSON_STRING;
-		if (kind == K_STRS && c->type == JSON_STRING)
-			wrap(c);
-	}
-}
-
-static char *
-config_decode(struct json *config, struct jwt_config *c)
-{
-	char *why, err[256];
-
-	if (config->type != JSON_OBJECT)
-		return xstrdup("error decoding config: expected an object");
-	if ((why = unknown_keys(config)) != NULL)
-		return why;
-	adapt(config);
-	if (schema_json_decode(&jwt_config_schema, config, SJ_FOLD | SJ_DURNUM,
-	    c, err, sizeof(err), NULL) == -1)
-		xasprintf(&why, "error decoding config: %s", err);
-	return why;
-}
-
-/* Out of the method's JSON, for msgpack of any shape has no other reader. */
-static char *
-config_read(const struct acl_auth_method *m, struct jwt_config *c)
-{
-	struct jw *w = jw_new(false);
-	struct json *all, *j;
-	char *why = NULL, err[256];
-	const char *text;
-	size_t n;
-
-	schema_json_encode(&acl_auth_method_schema, m, w);
-	text = jw_text(w, &n);
-	if ((all = json_parse(text, n, err, sizeof(err))) == NULL)
-		xasprintf(&why, "error decoding config: %s", err);
-	else {
-		j = (struct json *)(uintptr_t)json_get(all, "Config");
-		if (j != NULL && j->type != JSON_NULL)
-			why = config_decode(j, c);
-	}
-	json_free(all);
-	jw_free(w);
-	return why;
-}
-
 /* ---- judging ---- */
 
-/* NULL: there is a certificate in it, or it is empty. */
-static char *
-ca_check(const char *pem, const char *field)
+char *
+auth_ca_check(const char *pem, const char *field)
 {
 	BIO *bio;
 	X509 *cert;
@@ -207,57 +99,18 @@ jwt_config_check(const struct jwt_config *c)
 	if (str_empty(c->keys_url) && !str_empty(c->keys_ca))
 		return xstrdup("'JWKSCACert' should not be set unless 'JWKSURL' "
 		    "is set");
-	if ((why = ca_check(c->keys_ca, "JWKSCACert")) != NULL ||
+	if ((why = auth_ca_check(c->keys_ca, "JWKSCACert")) != NULL ||
 	    (why = pems_check(&c->pems)) != NULL)
 		return why;
 	if (str_empty(c->provider_url) && !str_empty(c->provider_ca))
 		return xstrdup("'OIDCDiscoveryCACert' should not be set unless "
 		    "'OIDCDiscoveryURL' is set");
-	if ((why = ca_check(c->provider_ca, "OIDCDiscoveryCACert")) != NULL ||
+	if ((why = auth_ca_check(c->provider_ca,
+	    "OIDCDiscoveryCACert")) != NULL ||
 	    (why = algs_check(&c->algs)) != NULL ||
 	    (why = mappings_check(&c->values, "ClaimMappings")) != NULL)
 		return why;
 	return mappings_check(&c->lists, "ListClaimMappings");
-}
-
-char *
-jwt_config_read(const struct acl_auth_method *m, struct jwt_config *c)
-{
-	char *why;
-
-	memset(c, 0, sizeof(*c));
-	if (strcmp(str_or(m->type, ""), KUBERNETES) == 0)
-		return xstrdup("type \"kubernetes\" is not supported, because "
-		    "disco does not call the Kubernetes API");
-	if (strcmp(str_or(m->type, ""), "jwt") != 0) {
-		xasprintf(&why, "no auth method registered with type: %s",
-		    str_or(m->type, ""));
-		return why;
-	}
-	if ((why = config_read(m, c)) == NULL &&
-	    (why = jwt_config_check(c)) != NULL)
-		schema_clear(&jwt_config_schema, c);
-	return why;
-}
-
-bool
-jwt_config_load(const struct acl_auth_method *m, struct jwt_config *c,
-    struct reply *r)
-{
-	char *why;
-
-	if ((why = jwt_config_read(m, c)) == NULL)
-		return true;
-	reply_error(r, "auth method validator for \"%s\" could not be "
-	    "initialized: %s", m->name, why);
-	free(why);
-	return false;
-}
-
-bool
-jwt_type_known(const char *type)
-{
-	return strcmp(type, "jwt") == 0 || strcmp(type, KUBERNETES) == 0;
 }
 
 /* ---- a login ---- */

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -139,19 +140,24 @@ static void
 check_config(struct server *srv, const struct acl_auth_method *m,
     struct reply *r)
 {
-	struct jwt_config conf;
+	struct auth_config conf;
+	struct auth_identity any;
 	char *why;
 
-	if ((why = jwt_config_read(m, &conf)) != NULL) {
+	if ((why = auth_config_read(m, &conf)) != NULL) {
 		reply_error(r, "Invalid Auth Method: %s", why);
 		free(why);
 		return;
 	}
+	auth_identity_sample(&conf, &any);
 	if (token_name_fits(srv, m->name_format, r))
-		free(login_token_name(m, &conf, NULL, r));
-	if (r->error == NULL)
-		(void)jwt_url_check(srv, &conf, r);
-	schema_clear(&jwt_config_schema, &conf);
+		free(login_token_name(m, &any, r));
+	if (r->error == NULL && conf.is_kubernetes)
+		(void)level_claim(srv, KUBERNETES_MINOR, r);
+	else if (r->error == NULL)
+		(void)jwt_url_check(srv, &conf.jwt, r);
+	auth_identity_clear(&any);
+	auth_config_clear(&conf);
 }
 
 /* One that exists keeps its type, which need not be said again. */
@@ -166,9 +172,9 @@ check_type(const struct server *srv, struct acl_auth_method *m,
 		str_set(&m->type, old->type);
 	else if (old != NULL && strcmp(old->type, m->type) != 0)
 		reply_error(r, "the Type field of an Auth Method is immutable");
-	if (r->error == NULL && !jwt_type_known(str_or(m->type, "")))
+	if (r->error == NULL && !auth_type_known(str_or(m->type, "")))
 		reply_error(r, "Invalid Auth Method: Type should be one of: "
-		    "[jwt]");
+		    "[jwt kubernetes]");
 }
 
 static void
@@ -355,7 +361,7 @@ check_rule(struct server *srv, const struct acl_binding_rule *rule,
     struct reply *r)
 {
 	const struct acl_auth_method *m;
-	struct jwt_config conf;
+	struct auth_config conf;
 
 	if (str_empty(rule->auth_method)) {
 		reply_error(r, "Invalid Binding Rule: no AuthMethod is set");
@@ -365,9 +371,9 @@ check_rule(struct server *srv, const struct acl_binding_rule *rule,
 	if (m == NULL)
 		reply_error(r, "cannot find auth method with name \"%s\"",
 		    rule->auth_method);
-	else if (jwt_config_load(m, &conf, r)) {
+	else if (auth_config_load(m, &conf, r)) {
 		(void)binding_check(rule, &conf, r);
-		schema_clear(&jwt_config_schema, &conf);
+		auth_config_clear(&conf);
 	}
 }
 

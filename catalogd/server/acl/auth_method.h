@@ -2,7 +2,9 @@
  * What the files of auth methods share:
  *
  *	auth_method.c	methods and binding rules, as they are written
- *	auth_jwt.c	what the configuration of a method says
+ *	auth_config.c	the configuration of a method, and a login's identity
+ *	auth_jwt.c	the type "jwt"
+ *	auth_kubernetes.c	the type "kubernetes"
  *	jwks.c	the keys that providers publish
  *	binding_rule.c	what a binding rule gives to whom
  *	login.c	logging in and out
@@ -15,20 +17,76 @@
 #include "catalogd/acl/jwt.h"
 #include "common/types/auto_config.h"
 
+#define AUTH_KUBERNETES "kubernetes"
+
+#define KUBE_CONFIG(F, T)						\
+	F(T, STR, , host, "Host", 0, NULL)				\
+	F(T, STR, , ca, "CACert", 0, NULL)				\
+	F(T, STR, , jwt, "ServiceAccountJWT", S_SECRET, NULL)
+SCHEMA_DECLARE(kube_config, KUBE_CONFIG)
+
+#define KUBE_ACCOUNT(F, T)						\
+	F(T, STR, , name_space, "namespace", 0, NULL)			\
+	F(T, STR, , name, "name", 0, NULL)				\
+	F(T, STR, , uid, "uid", 0, NULL)
+SCHEMA_DECLARE(kube_account, KUBE_ACCOUNT)
+#define KUBE_FIELDS(F, T)						\
+	F(T, STRUCT, kube_account, account, "serviceaccount", 0, NULL)
+SCHEMA_DECLARE(kube_fields, KUBE_FIELDS)
+
+/* In these two, the member for the other type is empty. */
+struct auth_config {
+	bool			 is_kubernetes;
+	struct jwt_config	 jwt;
+	struct kube_config	 kube;
+};
+
+struct auth_identity {
+	bool			 is_kubernetes;
+	struct jwt_says		 jwt;		/* the fields of selectors */
+	struct kube_fields	 kube;
+	struct strmap		 vars;		/* for ${...} in names */
+	char			*subject;	/* NULL: the JWT's "sub" */
+};
+
+/* ---- auth_config.c ---- */
+
+bool auth_type_known(const char *);
+/*
+ * Reads a method's configuration.  Returns NULL if it is valid, and the caller
+ * then clears it.  Otherwise the caller frees the returned error.
+ */
+char *auth_config_read(const struct acl_auth_method *, struct auth_config *);
+/* The same for a stored method.  Returns false with the error in the reply. */
+bool auth_config_load(const struct acl_auth_method *, struct auth_config *,
+    struct reply *);
+void auth_config_clear(struct auth_config *);
+/*
+ * Verifies the token of a login.  Returns false if the reply has an error or
+ * the call must run again.  Otherwise the caller clears the identity.
+ */
+bool auth_identify(struct server *, const struct acl_auth_method *,
+    const struct auth_config *, const char *bearer, struct auth_identity *,
+    struct reply *);
+/* Makes up an identity, with which rules and formats can be validated. */
+void auth_identity_sample(const struct auth_config *, struct auth_identity *);
+void auth_identity_clear(struct auth_identity *);
+
+/* ---- auth_kubernetes.c ---- */
+
+/* Returns NULL, or an error that the caller frees. */
+char *kube_config_check(const struct kube_config *);
+/* The part of auth_identify() that fills in the account and the subject. */
+bool kube_login(struct server *, const struct acl_auth_method *,
+    const struct kube_config *, const char *bearer, struct auth_identity *,
+    struct reply *);
+
 /* ---- auth_jwt.c ---- */
 
-/*
- * Reads a method's configuration, whatever its type.  NULL: it is good, and the
- * caller clears it; else what is wrong with it, which the caller frees.
- */
-char *jwt_config_read(const struct acl_auth_method *, struct jwt_config *);
-/* What is wrong with one that was read; NULL: nothing. */
+/* These return NULL, or an error that the caller frees. */
 char *jwt_config_check(const struct jwt_config *);
-/* The same of a method that is kept.  False: the reply has the error. */
-bool jwt_config_load(const struct acl_auth_method *, struct jwt_config *,
-    struct reply *);
-/* Is it a type of Consul's?  Whether we have it, jwt_config_read() says. */
-bool jwt_type_known(const char *);
+/* An empty text is valid. */
+char *auth_ca_check(const char *pem, const char *field);
 /* Before a method is kept: are there keys behind its URL?  False: the reply has
  * the error, or it is for later. */
 bool jwt_url_check(struct server *, const struct jwt_config *, struct reply *);
@@ -54,28 +112,26 @@ bool key_set_renew(struct server *, const struct jwt_config *);
 /* ---- binding_rule.c ---- */
 
 /* Could the rule ever give something?  False: the reply has the error. */
-bool binding_check(const struct acl_binding_rule *, const struct jwt_config *,
+bool binding_check(const struct acl_binding_rule *, const struct auth_config *,
     struct reply *);
 /*
  * Gives a token the roles and identities that the method's rules have for such
  * a bearer.  False: the reply has the error.
  */
 bool binding_apply(struct server *, const struct acl_auth_method *,
-    const struct jwt_config *, const struct jwt_says *, struct acl_token *,
-    struct reply *);
+    const struct auth_identity *, struct acl_token *, struct reply *);
 
 /* Does the expression select such a bearer?  What is none selects nobody. */
-bool binding_selects(const char *selector, const struct jwt_says *);
+bool binding_selects(const char *selector, struct schema *, const void *fields);
 /* The text with ${name} as names has it, in lower case; NULL: why not.  The
  * caller frees both. */
 char *binding_fill(const char *text, const struct strmap *names, char **why);
 /*
  * Returns the method's TokenNameFormat with its variables filled in, which the
- * caller frees, or NULL with the error in the reply.  To validate the format,
- * pass NULL for the claims.
+ * caller frees, or NULL with the error in the reply.
  */
 char *login_token_name(const struct acl_auth_method *,
-    const struct jwt_config *, const struct jwt_says *, struct reply *);
+    const struct auth_identity *, struct reply *);
 
 /* ---- auth_method.c ---- */
 

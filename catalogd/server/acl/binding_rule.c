@@ -15,35 +15,6 @@
 
 /* ---- names ---- */
 
-/* What a name's variables are; says NULL: any text, to try a rule. */
-struct vars {
-	const struct jwt_config	*conf;
-	const struct jwt_says	*says;
-	const struct strmap	*names;		/* further ones, or NULL */
-};
-
-/* "value.user" or the like.  NULL: no claim is mapped to it. */
-static const char *
-var_value(const struct vars *v, const char *name)
-{
-	static const char prefix[] = "value.";
-	const struct strmap *known;
-
-	if (v->names != NULL && strmap_get(v->names, name) != NULL)
-		return strmap_get(v->names, name);
-	if (v->conf == NULL)
-		return NULL;
-	known = &v->conf->values;
-	if (strncmp(name, prefix, sizeof(prefix) - 1) != 0)
-		return NULL;
-	name += sizeof(prefix) - 1;
-	for (size_t i = 0; i < known->n; i++)
-		if (strcmp(str_or(known->item[i].val, ""), name) == 0)
-			return v->says == NULL ? "fake" :
-			    str_or(strmap_get(&v->says->value, name), "");
-	return NULL;
-}
-
 static void
 put_value(struct wbuf *w, const char *s, bool lower)
 {
@@ -54,7 +25,7 @@ put_value(struct wbuf *w, const char *s, bool lower)
 /* Reads one variable behind its "${".  What follows it; NULL: why. */
 static const char *
 put_var(struct wbuf *w, const char *text, const char *s, bool lower,
-    const struct vars *v, char **why)
+    const struct strmap *v, char **why)
 {
 	static const char blanks[] = " \t";
 	const char *begin = s + strspn(s, blanks), *value, *end;
@@ -67,7 +38,7 @@ put_var(struct wbuf *w, const char *text, const char *s, bool lower,
 		return NULL;
 	}
 	name = xstrndup(begin, (size_t)(end - begin));
-	if ((value = var_value(v, name)) == NULL)
+	if ((value = strmap_get(v, name)) == NULL)
 		xasprintf(why, "1:%td: unknown variable accessed: %s",
 		    begin - text + 1, name);
 	else
@@ -78,7 +49,7 @@ put_var(struct wbuf *w, const char *text, const char *s, bool lower,
 
 /* The name with its variables filled in, new; NULL: why, to be freed. */
 static char *
-name_make(const char *text, bool lower, const struct vars *v, char **why)
+name_make(const char *text, bool lower, const struct strmap *v, char **why)
 {
 	const char *s = text;
 	struct wbuf w;
@@ -99,22 +70,21 @@ name_make(const char *text, bool lower, const struct vars *v, char **why)
 char *
 binding_fill(const char *text, const struct strmap *names, char **why)
 {
-	const struct vars v = { .names = names };
-
-	return name_make(text, true, &v, why);
+	return name_make(text, true, names, why);
 }
 
 char *
-login_token_name(const struct acl_auth_method *m, const struct jwt_config *conf,
-    const struct jwt_says *says, struct reply *r)
+login_token_name(const struct acl_auth_method *m,
+    const struct auth_identity *id, struct reply *r)
 {
 	struct strmap names = { 0 };
-	const struct vars v = { .conf = conf, .says = says, .names = &names };
 	char *name, *why = NULL;
 
+	for (size_t i = 0; i < id->vars.n; i++)
+		strmap_put(&names, id->vars.item[i].key, id->vars.item[i].val);
 	strmap_put(&names, "auth_method_name", m->name);
 	strmap_put(&names, "auth_method_type", m->type);
-	name = name_make(str_or(m->name_format, ""), false, &v, &why);
+	name = name_make(str_or(m->name_format, ""), false, &names, &why);
 	if (name == NULL)
 		reply_error(r, "Invalid Auth Method: TokenNameFormat: %s", why);
 	strmap_clear(&names);
@@ -207,7 +177,7 @@ binds_template(const struct acl_binding_rule *rule)
  * can fill in the variable, but cannot choose the template.
  */
 static void
-give_template(const struct acl_binding_rule *rule, const struct vars *vars,
+give_template(const struct acl_binding_rule *rule, const struct strmap *vars,
     struct acl_token *token, struct reply *r)
 {
 	const struct acl_template *t = acl_template_find(rule->bind_name);
@@ -240,15 +210,21 @@ give_template(const struct acl_binding_rule *rule, const struct vars *vars,
 
 /* ---- before a rule is kept ---- */
 
+static struct schema *
+selector_schema(const struct auth_identity *id)
+{
+	return id->is_kubernetes ? &kube_fields_schema : &jwt_says_schema;
+}
+
 static void
-check_selector(const char *selector, struct reply *r)
+check_selector(const char *selector, struct schema *fields, struct reply *r)
 {
 	struct filter *f;
 	char *why;
 
 	if (str_empty(selector))
 		return;
-	if ((f = filter_new(&jwt_says_schema, selector, &why)) == NULL) {
+	if ((f = filter_new(fields, selector, &why)) == NULL) {
 		reply_error(r, "invalid Binding Rule: Selector is invalid: %s",
 		    why);
 		free(why);
@@ -258,12 +234,11 @@ check_selector(const char *selector, struct reply *r)
 
 static void
 check_name(const struct acl_binding_rule *rule, const struct bind_type *type,
-    const struct jwt_config *conf, struct reply *r)
+    const struct strmap *vars, struct reply *r)
 {
-	const struct vars any = { .conf = conf };
 	char *name, *why;
 
-	name = name_make(rule->bind_name, type->lower, &any, &why);
+	name = name_make(rule->bind_name, type->lower, vars, &why);
 	if (name == NULL) {
 		reply_error(r, "Invalid Binding Rule: invalid BindName: %s",
 		    why);
@@ -274,31 +249,27 @@ check_name(const struct acl_binding_rule *rule, const struct bind_type *type,
 }
 
 static void
-check_template(const struct acl_binding_rule *rule,
-    const struct jwt_config *conf, struct reply *r)
+check_template(const struct acl_binding_rule *rule, const struct strmap *vars,
+    struct reply *r)
 {
-	const struct vars any = { .conf = conf };
 	struct acl_token trial = { 0 };
 
-	give_template(rule, &any, &trial, r);
+	give_template(rule, vars, &trial, r);
 	schema_clear(&acl_token_schema, &trial);
 }
 
-bool
-binding_check(const struct acl_binding_rule *rule,
-    const struct jwt_config *conf, struct reply *r)
+static void
+check_binding(const struct acl_binding_rule *rule, const struct strmap *vars,
+    struct reply *r)
 {
 	const struct bind_type *type = type_of(rule);
 
-	check_selector(rule->selector, r);
-	if (r->error != NULL)
-		return false;
 	if (str_empty(rule->bind_type))
 		reply_error(r, "Invalid Binding Rule: no BindType is set");
 	else if (str_empty(rule->bind_name))
 		reply_error(r, "Invalid Binding Rule: no BindName is set");
 	else if (binds_template(rule))
-		check_template(rule, conf, r);
+		check_template(rule, vars, r);
 	else if (rule->bind_vars != NULL && !str_empty(rule->bind_vars->name))
 		reply_error(r, "Invalid Binding Rule: BindVars requires the "
 		    "BindType templated-policy");
@@ -306,7 +277,20 @@ binding_check(const struct acl_binding_rule *rule,
 		reply_error(r, "Invalid Binding Rule: unknown BindType \"%s\"",
 		    rule->bind_type);
 	else
-		check_name(rule, type, conf, r);
+		check_name(rule, type, vars, r);
+}
+
+bool
+binding_check(const struct acl_binding_rule *rule,
+    const struct auth_config *conf, struct reply *r)
+{
+	struct auth_identity any;
+
+	auth_identity_sample(conf, &any);
+	check_selector(rule->selector, selector_schema(&any), r);
+	if (r->error == NULL)
+		check_binding(rule, &any.vars, r);
+	auth_identity_clear(&any);
 	return r->error == NULL;
 }
 
@@ -315,13 +299,13 @@ binding_check(const struct acl_binding_rule *rule,
 struct binding {
 	struct server		*srv;
 	const char		*method;
-	struct vars		 vars;
+	const struct auth_identity *id;
 	struct acl_token	*token;
 	struct reply		*r;
 };
 
 bool
-binding_selects(const char *selector, const struct jwt_says *says)
+binding_selects(const char *selector, struct schema *schema, const void *fields)
 {
 	struct filter *f;
 	char *why;
@@ -329,12 +313,12 @@ binding_selects(const char *selector, const struct jwt_says *says)
 
 	if (str_empty(selector))
 		return true;
-	if ((f = filter_new(&jwt_says_schema, selector, &why)) == NULL) {
+	if ((f = filter_new(schema, selector, &why)) == NULL) {
 		free(why);
 		return false;
 	}
 	/* One that ran out of work has decided nothing. */
-	yes = filter_begin(f, 1, 0) && filter_match(f, says) &&
+	yes = filter_begin(f, 1, 0) && filter_match(f, fields) &&
 	    !filter_ran_out(f);
 	filter_free(f);
 	return yes;
@@ -344,17 +328,19 @@ static bool
 apply_one(const struct acl_binding_rule *rule, void *arg)
 {
 	struct binding *b = arg;
+	const struct auth_identity *id = b->id;
 	const struct bind_type *type = type_of(rule);
 	char *name, *why;
 
 	if (strcmp(str_or(rule->auth_method, ""), b->method) != 0 ||
-	    !binding_selects(rule->selector, b->vars.says))
+	    !binding_selects(rule->selector, selector_schema(id),
+	    id->is_kubernetes ? (const void *)&id->kube : &id->jwt))
 		return true;
 	if (binds_template(rule))
-		give_template(rule, &b->vars, b->token, b->r);
+		give_template(rule, &id->vars, b->token, b->r);
 	if (type == NULL)
 		return b->r->error == NULL;
-	name = name_make(str_or(rule->bind_name, ""), type->lower, &b->vars,
+	name = name_make(str_or(rule->bind_name, ""), type->lower, &id->vars,
 	    &why);
 	if (name == NULL) {
 		reply_error(b->r, "cannot compute \"%s\" bind name for bind "
@@ -371,10 +357,9 @@ apply_one(const struct acl_binding_rule *rule, void *arg)
 
 bool
 binding_apply(struct server *srv, const struct acl_auth_method *m,
-    const struct jwt_config *conf, const struct jwt_says *says,
-    struct acl_token *t, struct reply *r)
+    const struct auth_identity *id, struct acl_token *t, struct reply *r)
 {
-	struct binding b = { srv, m->name, { conf, says, NULL }, t, r };
+	struct binding b = { srv, m->name, id, t, r };
 
 	store_each_acl_binding_rule(srv->store, apply_one, &b);
 	return r->error == NULL;

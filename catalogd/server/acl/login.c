@@ -68,12 +68,13 @@ is_useless(const struct acl_token *t)
  * keyed on its signed text because the bearer can vary everything else.
  */
 static bool
-admit(struct server *srv, const char *bearer, struct acl_token *t,
-    struct reply *r)
+admit(struct server *srv, const char *bearer, const struct auth_identity *id,
+    struct acl_token *t, struct reply *r)
 {
 	char why[256], shown[256];
 	struct jwt *jwt = jwt_parse(bearer, why, sizeof(why));
-	const char *sub = jwt == NULL ? "" : json_text(jwt_claims(jwt), "sub");
+	const char *sub = str_or(id->subject,
+	    jwt == NULL ? "" : json_text(jwt_claims(jwt), "sub"));
 	struct wbuf w;
 	bool ok;
 
@@ -91,15 +92,15 @@ admit(struct server *srv, const char *bearer, struct acl_token *t,
 
 static void
 login(struct server *srv, const struct acl_auth_method *m,
-    const struct jwt_config *conf, struct acl_login_params *auth,
+    const struct auth_config *conf, struct acl_login_params *auth,
     struct wbuf *entry, struct reply *r)
 {
 	struct acl_token t = { 0 };
-	struct jwt_says says = { 0 };
+	struct auth_identity id;
 
-	if (!jwt_login(srv, conf, auth->bearer, &says, r))
+	if (!auth_identify(srv, m, conf, auth->bearer, &id, r))
 		return;
-	if (binding_apply(srv, m, conf, &says, &t, r) && is_useless(&t))
+	if (binding_apply(srv, m, &id, &t, r) && is_useless(&t))
 		reply_error(r, ERR_PERMISSION_DENIED);
 	if (r->error == NULL) {
 		t.description = description(&auth->meta);
@@ -115,10 +116,10 @@ login(struct server *srv, const struct acl_auth_method *m,
 	}
 	if (r->error == NULL && !str_empty(m->name_format) &&
 	    level_reached(srv, TOKEN_NAME_MINOR, NULL))
-		t.name = login_token_name(m, conf, &says, r);
-	if (r->error == NULL && admit(srv, auth->bearer, &t, r))
+		t.name = login_token_name(m, &id, r);
+	if (r->error == NULL && admit(srv, auth->bearer, &id, &t, r))
 		token_write(srv, &t, TOKEN_CREATE | TOKEN_LOGIN, entry, r);
-	schema_clear(&jwt_says_schema, &says);
+	auth_identity_clear(&id);
 	schema_clear(&acl_token_schema, &t);
 }
 
@@ -128,7 +129,7 @@ acl_login_write(struct server *srv, void *arg, struct wbuf *entry,
 {
 	struct acl_login_params *auth = ((struct acl_login *)arg)->auth;
 	const struct acl_auth_method *m;
-	struct jwt_config conf;
+	struct auth_config conf;
 
 	if (auth == NULL) {
 		reply_error(r, "Invalid Login request: Missing auth parameters");
@@ -139,10 +140,10 @@ acl_login_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, ERR_ACL_NOT_FOUND);
 		return;
 	}
-	if (!jwt_config_load(m, &conf, r))
+	if (!auth_config_load(m, &conf, r))
 		return;
 	login(srv, m, &conf, auth, entry, r);
-	schema_clear(&jwt_config_schema, &conf);
+	auth_config_clear(&conf);
 	if (r->error != NULL)
 		log_debug("auth method %s: login rejected: %s", m->name,
 		    r->error);

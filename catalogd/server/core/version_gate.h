@@ -31,6 +31,7 @@ struct wbuf;
 #define EXPOSE_MINOR	7	/* the mark of an active Expose in an entry */
 #define HISTORY_MINOR	4
 #define JOIN_CA_MINOR	6	/* ConnectCA.JoinPrimary */
+#define KUBERNETES_MINOR 8	/* auth methods of that type */
 #define LEVEL_MINOR	6	/* the feature level itself */
 #define LISTS_MINOR	6	/* the other row topics, and grants */
 #define PORTS_MINOR	6	/* services with several ports */

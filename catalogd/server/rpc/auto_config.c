@@ -90,7 +90,8 @@ asserted(const struct strs *assertions, const char *node,
 		filled = fill(assertions->item[i], node, &why);
 		if (filled == NULL)
 			free(why);
-		holds = filled != NULL && binding_selects(filled, says);
+		holds = filled != NULL &&
+		    binding_selects(filled, &jwt_says_schema, says);
 		free(filled);
 		if (holds)
 			continue;
