@@ -146,11 +146,8 @@ set_modes(SSL_CTX *ctx)
 {
 	SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE |
 	    SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS |
-	    SSL_MODE_NO_AUTO_CHAIN | SSL_MODE_AUTO_RETRY);
-	/*
-	 * One recv() gets whole records.  Because of SSL_MODE_AUTO_RETRY, none
-	 * of them is left in the buffer when a read waits for the socket.
-	 */
+	    SSL_MODE_NO_AUTO_CHAIN);
+	/* Otherwise a record's header and its body take one recv() each. */
 	SSL_CTX_set_read_ahead(ctx, 1);
 	SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
 	/* Clients reconnect to another server, which could not resume. */
