@@ -20,6 +20,8 @@
 #include "common/pki/x509.h"
 #include "common/base/util.h"
 
+#define CERT_BEGIN	"-----BEGIN CERTIFICATE-----"
+#define CERT_END	"-----END CERTIFICATE-----"
 #define ROOT_YEARS	10
 #define SLOW_CLOCK_S	7200	/* others' clocks may be behind by that, */
 #define SLOW_CLOCK_PART	10	/* or such a part of a short life */
@@ -125,6 +127,19 @@ ca_key_only(const char *text)
 	only = key_text(key);
 	EVP_PKEY_free(key);
 	return only;
+}
+
+char *
+ca_next_cert(const char **at)
+{
+	const char	*from = strstr(*at, CERT_BEGIN), *to;
+	char		*cert;
+
+	if (from == NULL || (to = strstr(from, CERT_END)) == NULL)
+		return NULL;
+	*at = to + strlen(CERT_END);
+	xasprintf(&cert, "%.*s\n", (int)(*at - from), from);
+	return cert;
 }
 
 /* ---- a root ---- */

@@ -48,6 +48,8 @@ int ca_check(const struct ca *, char *err, size_t errlen);
  */
 char *ca_certs_only(const char *);
 char *ca_key_only(const char *);
+/* Returns the next certificate at *at, which the caller frees, or NULL. */
+char *ca_next_cert(const char **at);
 
 /* ---- requests ---- */
 
@@ -75,6 +77,19 @@ int ca_request_check_names(const struct ca_request *, char *err, size_t errlen);
 
 /* The SPIFFE ID that its certificate has in that cluster; the caller frees. */
 char *ca_request_uri(const struct ca_request *, const char *cluster);
+
+/* ---- for a signer that copies the names from the request ---- */
+
+/* Returns the request in PEM, which the caller frees. */
+char *ca_request_text(const struct ca_request *);
+/*
+ * Returns 0 if the request has no other names than ca_sign() would put into a
+ * certificate for an identity in its trust domain, with dns and ip.
+ */
+int ca_request_check_exact(const struct ca_request *, const struct strs *dns,
+    const struct strs *ip, char *err, size_t errlen);
+/* Returns true for a leaf with the request's key, its URI and no other name. */
+bool ca_leaf_fits_request(const char *cert, const struct ca_request *);
 
 /* ---- signing ---- */
 

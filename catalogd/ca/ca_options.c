@@ -155,7 +155,7 @@ life_fault(const struct ca_options *c)
 }
 
 static const char *
-fault(const struct ca_options *c)
+fault(const struct ca_options *c, bool builtin)
 {
 	const char	*type = str_or(c->key_type, "ec");
 	const char	*why = life_fault(c);
@@ -170,18 +170,19 @@ fault(const struct ca_options *c)
 	if (strcmp(type, "ec") == 0 && bits != 224 && bits != 256 &&
 	    bits != 384 && bits != 521)
 		return "EC key length must be one of (224, 256, 384, 521) bits";
-	if (c->key == NULL && (strcmp(type, "ec") != 0 || bits != 256))
+	if (builtin && c->key == NULL &&
+	    (strcmp(type, "ec") != 0 || bits != 256))
 		return "disco generates only P-256 keys; supply any other key "
 		    "as PrivateKey";
-	if (c->key == NULL && c->cert != NULL)
+	if (builtin && c->key == NULL && c->cert != NULL)
 		return "must provide a private key when providing a root cert";
 	if (!(c->per_second >= 0))
 		return "CSRMaxPerSecond must not be negative";
 	return NULL;
 }
 
-int
-ca_options_read(const struct bytes *b, struct ca_options *c, char *err,
+static int
+read_map(const struct bytes *b, bool builtin, struct ca_options *c, char *err,
     size_t errlen)
 {
 	const struct option	*o;
@@ -201,7 +202,7 @@ ca_options_read(const struct bytes *b, struct ca_options *c, char *err,
 		else if (read_value(o, &r, c, err, errlen) == -1)
 			goto fail;
 	}
-	why = rb_ok(&r) ? fault(c) : "expected a map";
+	why = rb_ok(&r) ? fault(c, builtin) : "expected a map";
 	if (why == NULL)
 		return 0;
 	(void)snprintf(err, errlen, "%s", why);
@@ -210,9 +211,30 @@ fail:
 	return -1;
 }
 
+int
+ca_options_read(const struct bytes *b, struct ca_options *c, char *err,
+    size_t errlen)
+{
+	return read_map(b, true, c, err, errlen);
+}
+
+int
+ca_options_read_vault(const struct bytes *b, struct ca_options *c, char *err,
+    size_t errlen)
+{
+	if (read_map(b, false, c, err, errlen) == -1)
+		return -1;
+	vault_options_read(b, &c->vault);
+	if (vault_options_check(&c->vault, err, errlen) == 0)
+		return 0;
+	ca_options_clear(c);
+	return -1;
+}
+
 void
 ca_options_clear(struct ca_options *c)
 {
+	vault_options_clear(&c->vault);
 	crt_key_free(c->key);
 	free(c->cert);
 	free(c->key_type);

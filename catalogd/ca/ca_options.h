@@ -1,5 +1,5 @@
 /*
- * The configuration of Consul's built-in CA provider, a map that the API calls
+ * The configuration of a CA provider, a map that the API calls
  * Config.  It is stored as it came; here is what it means.
  */
 #ifndef CATALOGD_CA_CA_OPTIONS_H
@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "catalogd/ca/ca.h"
+#include "common/model/vault_options.h"
 
 struct ca_options {
 	int64_t	 leaf_ns, intermediate_ns;	/* LeafCertTTL ... */
@@ -21,6 +22,7 @@ struct ca_options {
 	double	 per_second;	/* CSRMaxPerSecond; 0: no limit */
 	bool	 unbounded;	/* SkipValidate: certificates of any life, which
 				   Consul's tests and ours want */
+	struct vault_options vault;	/* empty for the built-in provider */
 };
 
 /*
@@ -28,6 +30,9 @@ struct ca_options {
  * Consul's words.
  */
 int ca_options_read(const struct bytes *, struct ca_options *, char *err,
+    size_t errlen);
+/* The same for the Vault provider. */
+int ca_options_read_vault(const struct bytes *, struct ca_options *, char *err,
     size_t errlen);
 void ca_options_clear(struct ca_options *);
 /* By which Consul finds the key of this configuration again. */

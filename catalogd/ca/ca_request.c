@@ -211,6 +211,113 @@ ca_request_names(const struct ca_request *r, const struct ca_terms *t)
 	return NULL;
 }
 
+/* ---- for a signer that copies the names ---- */
+
+char *
+ca_request_text(const struct ca_request *r)
+{
+	BIO	*b = crt_bio();
+
+	(void)PEM_write_bio_X509_REQ(b, r->csr);
+	return crt_text(b);
+}
+
+/* Some TLS libraries match the common name if there is no DNS name. */
+static bool
+has_harmless_subject(const struct ca_request *r)
+{
+	const X509_NAME	*subject = X509_REQ_get_subject_name(r->csr);
+	char		*name;
+	bool		 ok = true;
+	int		 i = -1;
+
+	while (ok && (i = X509_NAME_get_index_by_NID(subject, NID_commonName,
+	    i)) >= 0) {
+		name = name_text(X509_NAME_ENTRY_get_data(
+		    X509_NAME_get_entry(subject, i)));
+		ok = name != NULL && strchr(name, '*') == NULL &&
+		    !identity_is_server_name(name, NULL);
+		free(name);
+	}
+	return ok;
+}
+
+/* Returns true if the URI is canonical, and no name is of another kind. */
+static bool
+has_plain_names(const struct ca_request *r)
+{
+	GENERAL_NAMES		*names = names_of(r);
+	const GENERAL_NAME	*g;
+	char			*uri = identity_uri(&r->id, r->id.trust_domain);
+	char			*text;
+	bool			 ok = true;
+
+	for (int i = 0; ok && i < sk_GENERAL_NAME_num(names); i++) {
+		g = sk_GENERAL_NAME_value(names, i);
+		text = g->type == GEN_URI ? name_text(g->d.ia5) : NULL;
+		ok = g->type == GEN_DNS || g->type == GEN_IPADD ||
+		    str_equal(text, uri);
+		free(text);
+	}
+	free(uri);
+	GENERAL_NAMES_free(names);
+	return ok;
+}
+
+int
+ca_request_check_exact(const struct ca_request *r, const struct strs *dns,
+    const struct strs *ip, char *err, size_t errlen)
+{
+	const char	*why = NULL;
+
+	if (dns->n < r->dns.n || ip->n < r->ip.n)
+		why = "the CSR has a name that the servers do not allow; set "
+		    "auto_encrypt.allow_dns_san or allow_ip_san there";
+	else if (!has_harmless_subject(r))
+		why = "the common name in the CSR is invalid, a wildcard, or "
+		    "reserved for servers";
+	else if (!has_plain_names(r))
+		why = "the CSR has an unusual kind of name or form of URI";
+	if (why != NULL)
+		(void)strlcpy(err, why, errlen);
+	return why == NULL ? 0 : -1;
+}
+
+static bool
+has_name(const GENERAL_NAMES *names, GENERAL_NAME *name)
+{
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++)
+		if (GENERAL_NAME_cmp(sk_GENERAL_NAME_value(names, i),
+		    name) == 0)
+			return true;
+	return false;
+}
+
+bool
+ca_leaf_fits_request(const char *cert, const struct ca_request *r)
+{
+	X509		*x = crt_read(str_or(cert, ""));
+	GENERAL_NAMES	*asked = names_of(r), *got = NULL;
+	GENERAL_NAME	*name;
+	bool		 ok, has_uri = false;
+
+	ok = x != NULL && X509_check_ca(x) == 0 &&
+	    X509_get0_pubkey(x) != NULL &&
+	    EVP_PKEY_eq(X509_get0_pubkey(x), X509_REQ_get0_pubkey(r->csr)) == 1;
+	if (ok)
+		got = X509_get_ext_d2i(x, NID_subject_alt_name, NULL, NULL);
+	for (int i = 0; ok && i < sk_GENERAL_NAME_num(got); i++) {
+		name = sk_GENERAL_NAME_value(got, i);
+		ok = has_name(asked, name);
+		has_uri = has_uri || name->type == GEN_URI;
+	}
+	GENERAL_NAMES_free(asked);
+	GENERAL_NAMES_free(got);
+	X509_free(x);
+	ERR_clear_error();
+	return ok && has_uri;
+}
+
 /* ---- the whole ---- */
 
 /* Only what is not too weak, nor too long to verify. */

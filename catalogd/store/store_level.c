@@ -268,6 +268,17 @@ find_host_intermediates(const struct store *s, struct search *x)
 	schema_clear(&ca_tables_schema, &t);
 }
 
+static void
+find_vault(const struct store *s, struct search *x)
+{
+	struct ca_tables	t;
+
+	store_ca(s, &t);
+	report_if(t.config != NULL && str_equal(t.config->provider, "vault"),
+	    "vault", NULL, x);
+	schema_clear(&ca_tables_schema, &t);
+}
+
 static const struct {
 	struct store_feature	  is;
 	void			(*find)(const struct store *, struct search *);
@@ -308,6 +319,9 @@ static const struct store_feature kubernetes_methods = { 8,
 static const struct store_feature transparent_sidecars = { LEVEL_VIRTUAL,
     "transparent sidecars", "list their upstreams and remove the mode, or "
     "deregister them" };
+static const struct store_feature vault_ca = { 8, "external CA providers",
+    "change to the provider \"consul\" with \"discoctl connect ca "
+    "set-config\"" };
 
 static void
 each_required(const struct store *s, unsigned level, store_feature_fn *fn,
@@ -339,6 +353,9 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 	x.feature = &transparent_sidecars;
 	if (transparent_sidecars.since > level && store_virtual_enabled(s))
 		store_each_service(s, NULL, NULL, visit_transparent, &x);
+	x.feature = &vault_ca;
+	if (vault_ca.since > level)
+		find_vault(s, &x);
 }
 
 static void

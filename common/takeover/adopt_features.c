@@ -13,6 +13,7 @@
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
 #include "common/model/external.h"
+#include "common/model/vault_options.h"
 #include "common/query/scope.h"
 #include "common/response/consul_version.h"
 #include "common/snapshot/records.h"
@@ -74,7 +75,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
 	    { "query" }, NULL, NULL },
 	{ "External CAs and check types",
-	    "Vault and AWS do not sign; OS service checks do not run.",
+	    "AWS does not sign, nor does Vault without a token or AppRole; "
+	    "OS service checks do not run.",
 	    { "provider", "check:os_service" }, NULL, NULL },
 	{ "Auth methods other than jwt and kubernetes", "Logins fail.",
 	    { "auth method" }, NULL, NULL },
@@ -127,6 +129,7 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 /* What is needed of the records that have no schema here. */
 #define RECORD_FACTS(F, T)						\
 	F(T, STR, , provider, "Provider", 0, NULL)			\
+	F(T, ANY, , config, "Config", 0, NULL)				\
 	F(T, STR, , type, "Type", 0, NULL)				\
 	F(T, STR, , bind_type, "BindType", 0, NULL)			\
 	F(T, STR, , key, "Key", 0, NULL)				\
@@ -230,6 +233,21 @@ has_prefix(const char *text, const char *prefix)
 }
 
 static bool
+lacks_provider(const struct record_facts *f)
+{
+	struct vault_options	 o;
+	char			 err[256];
+	bool			 lacks;
+
+	if (!str_equal(f->provider, VAULT_PROVIDER))
+		return strcmp(str_or(f->provider, "consul"), "consul") != 0;
+	vault_options_read(&f->config, &o);
+	lacks = vault_options_check(&o, err, sizeof(err)) == -1;
+	vault_options_clear(&o);
+	return lacks;
+}
+
+static bool
 count_facts(struct tally *t, uint8_t type, struct rbuf *r)
 {
 	struct record_facts	 f;
@@ -237,8 +255,7 @@ count_facts(struct tally *t, uint8_t type, struct rbuf *r)
 
 	if (schema_decode(&record_facts_schema, r, &f) == -1)
 		return false;
-	if (type == RECORD_CA_CONFIG && !str_empty(f.provider) &&
-	    strcmp(f.provider, "consul") != 0)
+	if (type == RECORD_CA_CONFIG && lacks_provider(&f))
 		sign = "provider";
 	else if (type == RECORD_AUTH_METHOD &&
 	    !str_equal(f.type, "jwt") && !str_equal(f.type, "kubernetes"))

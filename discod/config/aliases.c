@@ -54,7 +54,7 @@ const struct key_name config_names[] = {
 	NOTHING("build_date"),
 	NOTHING("check_deregister_interval_min"),
 	NOTHING("check_reap_interval"),
-	NOTHING("connect.ca_config.*"),	/* other providers' */
+	NOTHING("connect.ca_config.*"),	/* but see ca_settings.c */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
 	NOTHING("connect.virtual_ip_cidr_v4"),
 	NOTHING("connect.virtual_ip_cidr_v6"),

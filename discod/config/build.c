@@ -22,6 +22,7 @@
 #include "common/privsep/control.h"
 #include "common/response/consul_version.h"
 #include "common/snapshot/archive.h"
+#include "discod/config/ca_settings.h"
 #include "discod/config/config_int.h"
 #include "discod/config/engine_address.h"
 
@@ -683,62 +684,6 @@ build_enroll(const struct values *v, struct conf_enroll *e)
 }
 
 static void
-put_option(struct wbuf *w, const char *name, const char *value)
-{
-	mp_str(w, name);
-	mp_str(w, value);
-}
-
-static void
-put_duration(struct wbuf *w, const char *name, int64_t ns)
-{
-	char text[64];
-
-	if (ns % (3600 * NS_PER_S) == 0)
-		(void)snprintf(text, sizeof(text), "%lldh",
-		    (long long)(ns / (3600 * NS_PER_S)));
-	else
-		(void)dur_format(ns, text, sizeof(text));
-	put_option(w, name, text);
-}
-
-/* Connect's CA, as the API would have its first configuration. */
-static void
-build_ca(const struct values *v, struct conf_ca *ca)
-{
-	const char *key = v_str(v, KEY_CA_KEY), *cert = v_str(v, KEY_CA_CERT);
-	const char *cluster = v_str(v, KEY_CA_CLUSTER);
-	struct wbuf w;
-
-	ca->enabled = v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
-	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") == 0;
-	if (!ca->enabled)
-		return;
-	strs_copy(&ca->allow_dns, &v->v[KEY_AUTO_ENCRYPT_ALLOW_DNS].list);
-	strs_copy(&ca->allow_ip, &v->v[KEY_AUTO_ENCRYPT_ALLOW_IP].list);
-	if (cluster != NULL && uuid_valid(cluster))
-		ca->cluster = xstrdup(cluster);
-	wb_init(&w, 0);
-	mp_map(&w, (size_t)(4 + (key != NULL) + (cert != NULL) +
-	    v_set(v, KEY_CA_RATE)));
-	put_option(&w, "IntermediateCertTTL", "8760h");
-	put_duration(&w, "LeafCertTTL", v_num(v, KEY_CA_LEAF_TTL));
-	put_duration(&w, "RootCertTTL", v_num(v, KEY_CA_ROOT_TTL));
-	put_option(&w, "RotationPeriod", "2160h");
-	if (key != NULL)
-		put_option(&w, "PrivateKey", key);
-	if (cert != NULL)
-		put_option(&w, "RootCert", cert);
-	if (v_set(v, KEY_CA_RATE)) {
-		mp_str(&w, "CSRMaxPerSecond");
-		mp_uint(&w, (uint64_t)v_num(v, KEY_CA_RATE));
-	}
-	bytes_set(&ca->config, w.p, w.len);
-	explicit_bzero(w.p, w.len);
-	wb_free(&w);
-}
-
-static void
 build_history_log(const struct build *b)
 {
 	const char *to = str_or(v_str(b->v, KEY_HISTORY_LOG), "");
@@ -797,7 +742,7 @@ build_calls(const struct build *b)
 	c->rpc.watch_memory = limit(v, KEY_LIM_WATCH_MEMORY);
 	build_rates(v, &c->catalog.rates);
 	build_enroll(v, &c->rpc.enroll);
-	build_ca(v, &c->catalog.ca);
+	ca_settings_build(v, b->env->cwd, c);
 	strs_copy(&c->catalog.entries, &v->v[KEY_CONFIG_ENTRIES].list);
 }
 

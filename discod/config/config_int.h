@@ -73,7 +73,10 @@ struct value {
 	struct strmap	 map;		/* T_STRMAP, T_DURMAP */
 };
 
-struct values { struct value v[KEY_MAX]; };
+struct values {
+	struct value	 v[KEY_MAX];
+	struct strmap	 vault;		/* see ca_settings_collect() */
+};
 
 /* What was found wrong, a line each: place, key, reason, remedy. */
 struct problems { struct strs line; };

@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/stamp.h"
 #include "common/base/util.h"
+#include "discod/config/ca_settings.h"
 #include "discod/config/config_int.h"
 
 const struct key_info config_keys[KEY_MAX] = {
@@ -420,6 +421,7 @@ values_clear(struct values *vs)
 
 	for (i = 0; i < KEY_MAX; i++)
 		value_clear(&vs->v[i]);
+	strmap_clear(&vs->vault);
 }
 
 static void
@@ -672,9 +674,10 @@ walk_object(struct walk *w, struct json *obj, const char *prefix)
 			walk_key(w, c, key, where);
 		else if ((key = secret_key_find(path)) != KEY_MAX)
 			walk_secret_file(w, c, key, where);
-		else if ((name = name_find(path, &group)) != NULL)
+		else if ((name = name_find(path, &group)) != NULL) {
+			ca_settings_collect(w->vs, path, c);
 			walk_name(w, c, name, where);
-		else if (!group)
+		} else if (!group)
 			report_unknown(w, path, c->key, where);
 		else {
 			json_only(c);

@@ -19,6 +19,7 @@
 #include "common/pki/pem.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
+#include "discod/config/ca_settings.h"
 #include "discod/config/cert_check.h"
 #include "discod/config/config_int.h"
 
@@ -182,8 +183,8 @@ tls_enrolls_others(const struct values *v, enum key by)
 	struct tls_keys	k = keys_rpc(v);
 
 	return v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
-	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") ==
-	    0 && v_bool(v, by) && v_str(v, k.cert) != NULL
+	    ca_settings_supported(v) && v_bool(v, by) &&
+	    v_str(v, k.cert) != NULL
 	    && (v_str(v, k.ca_file) != NULL || v_str(v, k.ca_path) != NULL);
 }
 

@@ -21,6 +21,7 @@
 #include "common/response/consul_version.h"
 #include "common/snapshot/archive.h"
 #include "common/types/limits.h"
+#include "discod/config/ca_settings.h"
 #include "discod/config/config_int.h"
 
 #define ROTATE_MIN_S	10	/* a rotation takes seconds */
@@ -295,10 +296,10 @@ check_connect(const struct build *b)
 	    tls_connect_enabled(v))
 		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: the CA "
 		    "is enabled anyway, because auto_encrypt.allow_tls is set");
-	if (tls_connect_enabled(v) && strcmp(provider, "consul") != 0)
+	if (tls_connect_enabled(v) && !ca_settings_supported(v))
 		warning(w, v_where(v, KEY_CA_PROVIDER), "connect.ca_provider: "
 		    "the CA is disabled because provider \"%s\" is not "
-		    "supported; use \"consul\"", provider);
+		    "supported; use \"consul\" or \"vault\"", provider);
 	if (ttl < 3600 * NS_PER_S || ttl > 8760 * 3600 * NS_PER_S)
 		problem(b->p, v_where(v, KEY_CA_LEAF_TTL),
 		    "connect.ca_config.leaf_cert_ttl must be between 1h and "

@@ -499,7 +499,57 @@ START_TEST(only_an_intermediate_of_a_root_vouches_for_a_node)
 }
 END_TEST
 
+START_TEST(a_copying_signer_gets_only_plain_requests)
+{
+	static const struct { const char *names; bool plain; } t[] = {
+		{ "URI:spiffe://x/ns/default/dc/dc1/svc/web", true },
+		{ OF_AGENT "DNS:localhost,IP:127.0.0.1", true },
+		{ OF_AGENT "DNS:other.example", false },
+		{ OF_AGENT "IP:10.0.0.3", false },
+		{ OF_AGENT "email:root@example.com", false }
+	};
+	struct strs		 none = { 0 };
+	struct ca_request	 r;
+	char			*csr;
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		csr = certs_request(t[i].names);
+		ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
+		ck_assert_msg((ca_request_check_exact(&r, &none, &none, err,
+		    sizeof(err)) == 0) == t[i].plain, "%s", t[i].names);
+		ca_request_clear(&r);
+		free(csr);
+	}
+}
+END_TEST
+
+START_TEST(a_leaf_fits_only_its_own_request)
+{
+	struct ca_terms		 t = {
+		.cluster = CLUSTER, .serial = 10, .now_s = NOW, .life_s = DAY
+	};
+	struct ca		 ca = root(8);
+	struct ca_request	 r;
+	char			*cert, *csr = certs_request("URI:spiffe://"
+				    CLUSTER ".consul/ns/default/dc/dc1/svc/a");
+
+	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
+	ck_assert_int_eq(ca_sign(&ca, &r, &t, &cert, err, sizeof(err)), 0);
+	ck_assert(ca_leaf_fits_request(cert, &r));
+	ck_assert(!ca_leaf_fits_request(ca.cert, &r));
+	free(cert);
+	t.cluster = "other";
+	ck_assert_int_eq(ca_sign(&ca, &r, &t, &cert, err, sizeof(err)), 0);
+	ck_assert(!ca_leaf_fits_request(cert, &r));
+	free(cert);
+	free(csr);
+	ca_request_clear(&r);
+	ca_clear(&ca);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_ca", root_is_that_of_consul, root_has_the_key_that_is_given,
+    a_copying_signer_gets_only_plain_requests, a_leaf_fits_only_its_own_request,
     a_datacenter_with_a_dot_has_no_servers,
     agent_gets_only_the_names_of_its_identity, server_gets_one_name_more,
     requests_that_are_refused, request_says_whose_it_is,

@@ -355,9 +355,9 @@ START_TEST(configurations_that_are_refused)
 	setup(&w);
 	ck_assert_str_eq(configure(&w, "nix", NULL, 0), "could not initialize "
 	    "provider: unknown CA provider \"nix\"");
-	ck_assert_str_eq(configure(&w, "vault", NULL, 0), "could not "
+	ck_assert_str_eq(configure(&w, "aws-pca", NULL, 0), "could not "
 	    "initialize provider: disco does not support the CA provider "
-	    "\"vault\"; use \"consul\"");
+	    "\"aws-pca\"; use \"consul\" or \"vault\"");
 	ck_assert_str_eq(configure(&w, "consul", no_time, 2), "error "
 	    "configuring provider: error decoding config: 1 error(s) decoding:"
 	    "\n\n* error decoding 'LeafCertTTL': time: invalid duration "

@@ -391,7 +391,19 @@ START_TEST(connect_says_what_there_is_of_it)
 	    "true, \"ca_provider\": \"vault\", \"ca_config\": {\"address\": "
 	    "\"http://x\"}}}");
 	ck_assert(any_line(&g.c.warnings,
-	    "the CA is disabled because provider \"vault\" is not supported"));
+	    "no CA can be created: must provide a Vault token"));
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"server\": true, \"connect\": {\"enabled\": "
+	    "true, \"ca_provider\": \"vault\", \"ca_config\": {\"ca_file\": "
+	    "\"/nonexistent\", \"token\": [7], \"AuthMethod\": [{\"Type\": "
+	    "\"aws\"}]}}}");
+	ck_assert(any_line(&g.c.warnings, "the Vault auth method \"aws\""));
+	ck_assert(any_line(&g.c.warnings, "without that file"));
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"server\": true, \"connect\": {\"enabled\": "
+	    "true, \"ca_provider\": \"aws-pca\"}}");
+	ck_assert(any_line(&g.c.warnings,
+	    "disabled because provider \"aws-pca\" is not supported"));
 	ck_assert(!g.c.catalog.ca.enabled);
 	got_clear(&g);
 }

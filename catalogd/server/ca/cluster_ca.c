@@ -30,21 +30,8 @@
 #include "common/privsep/condition.h"
 
 #define CERT_BEGIN	"-----BEGIN CERTIFICATE-----"
-#define CERT_END	"-----END CERTIFICATE-----\n"
 
 /* ---- this server's files ---- */
-
-/* The next certificate of a text, which the caller frees; NULL: none is left. */
-static char *
-next_cert(const char **at)
-{
-	const char	*from = strstr(*at, CERT_BEGIN), *to;
-
-	if (from == NULL || (to = strstr(from, CERT_END)) == NULL)
-		return NULL;
-	*at = to + strlen(CERT_END);
-	return xstrndup(from, (size_t)(*at - from));
-}
 
 bool
 ca_own(const struct server *srv, struct ca *own)
@@ -54,7 +41,7 @@ ca_own(const struct server *srv, struct ca *own)
 
 	memset(own, 0, sizeof(*own));
 	if (str_empty(c->ca_key) || str_empty(c->ca) ||
-	    (own->cert = next_cert(&at)) == NULL)
+	    (own->cert = ca_next_cert(&at)) == NULL)
 		return false;
 	behind = strstr(c->ca_key, CERT_BEGIN);
 	own->key = behind == NULL ? xstrdup(c->ca_key) :
@@ -74,7 +61,7 @@ own_signer(const struct server *srv, struct ca *own, bool *intermediate)
 	*intermediate = ca_check(own, err, sizeof(err)) == -1;
 	if (*intermediate) {
 		free(own->cert);
-		own->cert = next_cert(&at);
+		own->cert = ca_next_cert(&at);
 	}
 	return true;
 }
@@ -155,11 +142,11 @@ add_own(const struct server *srv, const struct ca_now *ca,
 			strs_add(&x->intermediates, cert);
 	}
 	free(cert);
-	for (at = srv->conf.certs.ca; (cert = next_cert(&at)) != NULL;
+	for (at = srv->conf.certs.ca; (cert = ca_next_cert(&at)) != NULL;
 	    free(cert))
 		add_old(srv, ca, cert, e);
 	for (at = srv->conf.certs.ca_key; e->roots.n > n &&
-	    (cert = next_cert(&at)) != NULL; free(cert))
+	    (cert = ca_next_cert(&at)) != NULL; free(cert))
 		strs_add(&e->roots.item[n].intermediates, cert);
 	return 0;
 }
@@ -285,7 +272,8 @@ put_all(const struct ca_now *ca, struct secure_certs *c)
 static bool
 is_for_hosts(const struct ca_now *ca)
 {
-	return !ca_is_intermediate(ca) || ca_hosts_use_intermediate(ca);
+	return !ca->provider->external &&
+	    (!ca_is_intermediate(ca) || ca_hosts_use_intermediate(ca));
 }
 
 /*

@@ -16,6 +16,8 @@
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/ca/secondary.h"
+#include "catalogd/server/ca/vault.h"
+#include "catalogd/server/ca/vault_upkeep.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
@@ -38,12 +40,14 @@
 #define HOSTS_MAX_NS	(6 * 24 * 3600 * NS_PER_S)
 #define APPLY_MS	10000	/* an entry that has not come by then is lost */
 #define RATE_MAX	1e9	/* per second; a higher rate is no limit */
+#define RATE_ERROR	"Rate limit reached, try again later"
 
 struct ca_lead {
 	struct server	*srv;
 	struct ev_timer	*timer;
 	uint64_t	 wait_ms;	/* an entry is on its way, until then */
 	struct limit	*signing;
+	struct vault_upkeep *vault;	/* NULL unless this is the leader */
 	bool		 told, told_provider;
 };
 
@@ -66,6 +70,11 @@ ca_admits(struct server *srv, const struct ca_options *o, struct reply *r)
 	double			 rate = o->per_second < 1 ? 1 : o->per_second;
 	struct owner_name	 owner;
 
+	if (http_user_is_full(srv, HTTP_VAULT_LEAVES) &&
+	    o->vault.address != NULL) {
+		reply_error(r, RATE_ERROR);
+		return false;
+	}
 	if (o->per_second == 0 || rate > RATE_MAX)
 		return true;
 	limit_set_rate(l->signing, rate, (uint64_t)rate, now);
@@ -73,8 +82,14 @@ ca_admits(struct server *srv, const struct ca_options *o, struct reply *r)
 	if (limit_take_call(l->signing, owner_of_token(&owner,
 	    r->acl == NULL ? NULL : acl_accessor(r->acl)), now))
 		return true;
-	reply_error(r, "Rate limit reached, try again later");
+	reply_error(r, RATE_ERROR);
 	return false;
+}
+
+void
+ca_report_signing(struct server *srv, const char *error)
+{
+	vault_upkeep_signed(lead_of(srv)->vault, error);
 }
 
 /* ---- entries ---- */
@@ -146,52 +161,65 @@ ca_describe(const char *cert, const char *cluster, struct ca_root *root,
 	return 0;
 }
 
-/* The root that the options ask for: theirs, or a new one. */
-static int
-make_root(const struct ca_options *o, const char *cluster, uint64_t serial,
-    struct ca *ca, char *err, size_t errlen)
-{
-	int64_t	 now_s = ev_wall_ns() / NS_PER_S;
-
-	if (o->cert == NULL && o->root_ns <= 0)
-		return ca_make(cluster, serial, now_s, o->key, ca, err, errlen);
-	if (o->cert == NULL && o->root_ns < o->intermediate_ns) {
-		(void)strlcpy(err, "RootCertTTL must be at least "
-		    "IntermediateCertTTL", errlen);
-		return -1;
-	}
-	if (o->cert == NULL)
-		return ca_make_until(cluster, serial, now_s,
-		    now_s + o->root_ns / NS_PER_S, o->key, ca, err, errlen);
-	ca->cert = ca_certs_only(o->cert);
-	ca->key = ca_key_only(o->key);
-	if (ca_check(ca, err, errlen) == 0)
-		return 0;
-	ca_clear(ca);
-	return -1;
-}
-
-int
-ca_add_root(const struct ca_options *o, const char *cluster, uint64_t serial,
-    struct ca_change *e, char *err, size_t errlen)
+bool
+ca_add_root(const struct ca_provider *provider, const struct ca_context *c,
+    const struct ca_terms *t, struct ca_change *e)
 {
 	char		 id[CA_KEY_ID_MAX];
 	struct ca_root	 root;
 	struct ca	 ca = { 0 };
 
-	if (make_root(o, cluster, serial, &ca, err, errlen) == -1)
-		return -1;
-	if (ca_describe(ca.cert, cluster, &root, err, errlen) == -1) {
+	if (!provider->root(c, t, &ca) || ca_describe(ca.cert, t->cluster,
+	    &root, c->task->error, sizeof(c->task->error)) == -1) {
 		ca_clear(&ca);
-		return -1;
+		return false;
+	}
+	if (provider->external)
+		str_set(&root.name, "Vault CA Root Cert");
+	else {
+		ca_options_id(c->options, id);
+		e->state = xcalloc(1, sizeof(*e->state));
+		e->state->id = xstrdup(id);
+		e->state->cert = xstrdup(ca.cert);
+		e->state->key = xstrdup(ca.key);
 	}
 	*(struct ca_root *)VEC_ADD(&e->roots) = root;
-	ca_options_id(o, id);
-	e->state = xcalloc(1, sizeof(*e->state));
-	e->state->id = xstrdup(id);
-	e->state->cert = ca.cert;
-	e->state->key = ca.key;
-	return 0;
+	ca_clear(&ca);
+	return true;
+}
+
+void
+ca_root_set_signer(struct ca_root *root, const char *cert)
+{
+	struct strs	 kept = { 0 };
+	struct ca_facts	 f;
+	char		 err[64];
+
+	for (size_t i = 0; i < root->intermediates.n; i++)
+		if (!ca_has_signed(root->cert, root->intermediates.item[i]))
+			strs_add(&kept, root->intermediates.item[i]);
+	strs_clear(&root->intermediates);
+	root->intermediates = kept;
+	if (ca_look(cert, &f, err, sizeof(err)) == -1)
+		return;
+	strs_add(&root->intermediates, cert);
+	/* Consul's clients renew each leaf that another key has signed. */
+	str_set(&root->key_id, f.key_id);
+}
+
+bool
+ca_add_signer(const struct ca_context *of, struct ca_root *root)
+{
+	struct ca_context	 c = *of;
+	char			*cert;
+
+	c.root = root->cert;
+	if (!vault_prepare(&c) ||
+	    !vault_ensure_signer(&c, root->cluster, &cert))
+		return false;
+	ca_root_set_signer(root, cert);
+	free(cert);
+	return true;
 }
 
 /* ---- the leader ---- */
@@ -210,7 +238,7 @@ ca_copy_config(const struct server *srv, const struct ca_tables *t)
 	uuid_make(cluster);
 	c->cluster = xstrdup(str_or(srv->conf.secure.cluster,
 	    str_or(srv->conf.ca.cluster, cluster)));
-	c->provider = xstrdup("consul");
+	c->provider = xstrdup(str_or(srv->conf.ca.provider, "consul"));
 	if (srv->conf.ca.config.n > 0)
 		bytes_set(&c->config, srv->conf.ca.config.p,
 		    srv->conf.ca.config.n);
@@ -219,49 +247,74 @@ ca_copy_config(const struct server *srv, const struct ca_tables *t)
 
 /* The root that hosts know, or where there is none, or another one is wanted, one
  * by the options. */
-static int
-add_first(const struct server *srv, const struct ca_options *o,
-    uint64_t serial, struct ca_change *e, char *err, size_t errlen)
+static bool
+add_first(struct ca_task *task, const struct ca_now *ca, struct ca_change *e)
 {
-	const char		*cluster = e->config->cluster;
-	struct ca_options	 of = *o;
+	struct ca_options	 options = ca->options;
+	struct ca_context	 c = { .task = task, .options = &options };
+	struct ca_terms		 t = {
+		.cluster = e->config->cluster, .serial = ca->t.serial,
+		.now_s = ev_wall_ns() / NS_PER_S
+	};
 	struct ca		 own = { 0 };
 	char			 id[CA_KEY_ID_MAX];
-	int			 rc;
+	bool			 ok;
 
-	if (o->key == NULL && ca_own(srv, &own)) {
-		of.key = own.key;
-		of.cert = own.cert;
+	if (options.key == NULL && ca_own(task->srv, &own)) {
+		options.key = own.key;
+		options.cert = own.cert;
 	}
-	rc = ca_add_root(&of, cluster, serial, e, err, errlen);
+	ok = ca_add_root(ca->provider, &c, &t, e);
 	ca_clear(&own);
-	if (rc == 0) {
-		ca_options_id(o, id);
-		str_set(&e->state->id, id);
-	}
-	return rc;
+	if (!ok || ca->provider->external)
+		return ok && ca_add_signer(&c, &e->roots.item[0]);
+	ca_options_id(&ca->options, id);
+	str_set(&e->state->id, id);
+	return true;
 }
 
-static void
-make_ca(struct server *srv, const struct ca_tables *t)
+bool
+ca_create(struct ca_task *task, const struct ca_now *ca)
 {
-	struct ca_options	 o = { 0 };
-	struct ca_change	 e = { .index = t->index };
-	char			 err[512];
+	struct server		*srv = task->srv;
+	struct ca_change	 e = { .index = ca->t.index };
+	struct ca_step		*cluster = ca_task_find(task, "cluster");
+	bool			 ok;
 
+	/* A new cluster ID is random, and must not change between attempts. */
+	if (cluster == NULL)
+		cluster = ca_task_record(task, "cluster",
+		    str_or(ca->t.config->cluster, ""));
+	cluster->kept = true;
 	e.op = xstrdup("set-roots-config");
-	e.config = ca_copy_config(srv, t);
-	if (ca_options_read(&e.config->config, &o, err, sizeof(err)) == -1 ||
-	    add_first(srv, &o, t->serial, &e, err, sizeof(err)) == -1)
-		log_warnx("connect: cannot create the CA: %s", err);
-	else {
+	e.config = ca_copy_config(srv, &ca->t);
+	str_set(&e.config->cluster, cluster->text);
+	if ((ok = add_first(task, ca, &e))) {
 		history_stamp(srv, &e.cause, NULL);
 		ca_propose(srv, &e);
 		log_info("connect: created the CA of cluster %s with root %s",
 		    e.config->cluster, e.roots.item[0].id);
 	}
-	ca_options_clear(&o);
 	schema_clear(&ca_change_schema, &e);
+	return ok;
+}
+
+/* vault_upkeep.c creates the root of the other provider. */
+static void
+make_ca(struct server *srv)
+{
+	struct ca_task	*task = ca_task_new(srv, NULL, NULL);
+	struct reply	 r = { 0 };
+	struct ca_now	 ca;
+	bool		 configured = ca_open_or_first(srv, &ca, &r);
+
+	if (ca.provider == &builtin_provider &&
+	    (!configured || !ca_create(task, &ca)))
+		log_warnx("connect: cannot create the CA: %s",
+		    configured ? task->error : r.error);
+	free(r.error);
+	ca_close(&ca);
+	ca_task_free(task);
 }
 
 /* Removes the old roots that are due.  Returns the ms until the next check. */
@@ -330,7 +383,7 @@ static bool
 is_new(const struct ca_tables *t)
 {
 	return t->roots.n == 0 && (t->config == NULL ||
-	    strcmp(str_or(t->config->provider, ""), "consul") == 0);
+	    ca_provider_find(t->config->provider) != NULL);
 }
 
 /* A secondary that was made the primary cannot renew its intermediate. */
@@ -379,7 +432,7 @@ look(void *arg)
 		ev_timer_set(l->timer, SOON_MS);
 	} else if (is_new(&ca.t)) {
 		if (now >= l->wait_ms && !secondary_awaits_root(srv)) {
-			make_ca(srv, &ca.t);
+			make_ca(srv);
 			l->wait_ms = now + APPLY_MS;
 		}
 	} else if (!l->told_provider) {
@@ -412,7 +465,10 @@ ca_set_established(struct server *srv, bool established)
 	l = lead_begin(srv);
 	l->wait_ms = 0;
 	secondary_set_established(srv, established);
+	vault_upkeep_free(l->vault);
+	l->vault = NULL;
 	if (established) {
+		l->vault = vault_upkeep_new(srv);
 		look(l);
 		return;
 	}
@@ -433,6 +489,7 @@ ca_changed(struct server *srv)
 		l->wait_ms = 0;
 		ev_timer_set(l->timer, 0);
 		secondary_changed(srv);
+		vault_upkeep_changed(l->vault);
 	}
 	if (srv->env.roots != NULL)
 		srv->env.roots(srv->env.arg);
@@ -443,6 +500,7 @@ ca_lead_free(struct server *srv)
 {
 	secondary_set_established(srv, false);
 	if (srv->ca_lead != NULL) {
+		vault_upkeep_free(srv->ca_lead->vault);
 		ev_timer_free(srv->ca_lead->timer);
 		limit_free(srv->ca_lead->signing);
 	}

@@ -25,6 +25,10 @@
 #include "common/codec/msgpack.h"
 #include "common/pki/x509.h"
 
+#define NO_ROOT "CA is uninitialized and unable to sign certificates yet: " \
+	"no root certificate"
+#define CHANGED "the CA has changed during the request; try again"
+
 /* ---- what there is ---- */
 
 /*
@@ -38,10 +42,7 @@ find_signer(struct ca_now *ca)
 	char		 err[64];
 	size_t		 i;
 
-	for (i = 0; i < ca->t.roots.n; i++)
-		if (ca->t.roots.item[i].active)
-			ca->root = &ca->t.roots.item[i];
-	for (i = 0; ca->root != NULL && i < ca->t.states.n; i++)
+	for (i = 0; i < ca->t.states.n; i++)
 		if (!str_empty(ca->t.states.item[i].key) &&
 		    ca_look(ca->t.states.item[i].cert, &f, err, sizeof(err)) ==
 		    0 && strcmp(f.id, str_or(ca->root->id, "")) == 0 &&
@@ -52,43 +53,101 @@ find_signer(struct ca_now *ca)
 	ca->signer.cert = str_empty(ca->state->intermediate) ?
 	    ca->state->cert : ca->state->intermediate;
 	ca->signer.key = ca->state->key;
+	ca->delegated = !str_empty(ca->state->intermediate);
+	ca->usable = true;
+}
+
+/* As in Consul, the last intermediate that the root has signed is current. */
+static void
+find_external_signer(struct ca_now *ca)
+{
+	const struct strs	*all = &ca->root->intermediates;
+
+	for (size_t i = all->n; i > 0 && ca->signer.cert == NULL; i--)
+		if (ca_has_signed(ca->root->cert, all->item[i - 1]))
+			ca->signer.cert = all->item[i - 1];
+	ca->usable = true;
+}
+
+const struct ca_provider *
+ca_provider_find(const char *name)
+{
+	if (str_equal(name, builtin_provider.name))
+		return &builtin_provider;
+	return str_equal(name, vault_provider.name) ? &vault_provider : NULL;
+}
+
+/* Interprets the tables.  Returns false if the configuration is unusable. */
+static bool
+read_tables(const struct server *srv, struct ca_now *ca, struct reply *r)
+{
+	const struct ca_config	*c = ca->t.config;
+	char			 err[512];
+
+	if (c == NULL)
+		reply_error(r, NO_ROOT);
+	else if ((ca->provider = ca_provider_find(c->provider)) == NULL)
+		reply_error(r, "disco does not support the CA provider \"%s\"; "
+		    "use \"consul\" or \"vault\"", str_or(c->provider, ""));
+	else if (ca->provider->external && srv != NULL &&
+	    !str_empty(srv->conf.certs.ca_key))
+		reply_error(r, VAULT_NOT_SECURE);
+	else if (ca->provider->read_options(&c->config, &ca->options, err,
+	    sizeof(err)) == -1)
+		reply_error(r, "invalid CA configuration: %s", err);
+	else {
+		for (size_t i = 0; i < ca->t.roots.n; i++)
+			if (ca->t.roots.item[i].active)
+				ca->root = &ca->t.roots.item[i];
+		if (ca->provider->external)
+			ca->delegated = srv != NULL && !acl_primary(srv);
+		if (ca->root != NULL && ca->provider->external)
+			find_external_signer(ca);
+		else if (ca->root != NULL)
+			find_signer(ca);
+		return true;
+	}
+	return false;
+}
+
+static bool
+open_store(const struct server *srv, const struct store *store,
+    struct ca_now *ca, struct reply *r)
+{
+	memset(ca, 0, sizeof(*ca));
+	store_ca(store, &ca->t);
+	if (read_tables(srv, ca, r) && !ca->usable)
+		reply_error(r, NO_ROOT);
+	return ca->usable;
 }
 
 bool
 ca_open(const struct server *srv, struct ca_now *ca, struct reply *r)
 {
-	return ca_open_store(srv->store, ca, r);
+	return open_store(srv, srv->store, ca, r);
 }
 
 bool
 ca_open_store(const struct store *store, struct ca_now *ca, struct reply *r)
 {
-	const struct ca_config	*c;
-	char			 err[512];
+	return open_store(NULL, store, ca, r);
+}
 
+bool
+ca_open_or_first(const struct server *srv, struct ca_now *ca, struct reply *r)
+{
 	memset(ca, 0, sizeof(*ca));
-	store_ca(store, &ca->t);
-	if ((c = ca->t.config) == NULL) {
-		reply_error(r, "CA is uninitialized and unable to sign "
-		    "certificates yet: no root certificate");
-		return false;
-	}
-	if (strcmp(str_or(c->provider, ""), "consul") != 0) {
-		reply_error(r, "disco does not support the CA provider \"%s\"; "
-		    "use \"consul\"", str_or(c->provider, ""));
-		return false;
-	}
-	if (ca_options_read(&c->config, &ca->options, err, sizeof(err)) ==
-	    -1) {
-		reply_error(r, "invalid CA configuration: %s", err);
-		return false;
-	}
-	find_signer(ca);
-	if (ca->signer.key != NULL)
-		return true;
-	reply_error(r, "CA is uninitialized and unable to sign certificates "
-	    "yet: no root certificate");
-	return false;
+	store_ca(srv->store, &ca->t);
+	if (ca->t.config == NULL)
+		ca->t.config = ca_copy_config(srv, &ca->t);
+	return read_tables(srv, ca, r);
+}
+
+struct ca_context
+ca_context_of(const struct ca_now *ca, struct ca_task *task)
+{
+	return (struct ca_context){ task, &ca->options, &ca->signer,
+	    ca->root != NULL ? ca->root->cert : NULL };
 }
 
 void
@@ -102,13 +161,13 @@ ca_close(struct ca_now *ca)
 bool
 ca_is_intermediate(const struct ca_now *ca)
 {
-	return ca->state != NULL && !str_empty(ca->state->intermediate);
+	return ca->delegated;
 }
 
 bool
 ca_hosts_use_intermediate(const struct ca_now *ca)
 {
-	return ca_is_intermediate(ca) &&
+	return ca_is_intermediate(ca) && !ca->provider->external &&
 	    strcmp(str_or(ca->root->signing_cert, ""), ca->signer.cert) == 0;
 }
 
@@ -184,7 +243,7 @@ connect_roots_read(struct server *srv, const void *req,
 
 /* ---- the configuration ---- */
 
-/* A key in it is for nobody to see; who writes it back keeps it. */
+/* Keys and credentials are masked.  Writing the mask back keeps them. */
 static void
 connect_get_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
@@ -201,6 +260,7 @@ connect_get_read(struct server *srv, const void *req,
 		shown = ca_options_rekey(&t.config->config, SECRET_HIDDEN);
 		free(t.config->config.p);
 		t.config->config = shown;
+		vault_options_hide(&t.config->config, SECRET_HIDDEN);
 		reply_schema(r, &ca_config_schema, t.config);
 	}
 	schema_clear(&ca_tables_schema, &t);
@@ -270,28 +330,6 @@ is_fit(const struct server *srv, const struct ca_request *q,
 	return r->error == NULL;
 }
 
-/* Asks the log for a serial number, if the rest is as it should be. */
-static void
-sign_write(struct server *srv, void *arg, struct wbuf *entry, struct reply *r)
-{
-	const struct sign_request	*req = arg;
-	struct ca_change		 e = {
-		.op = (char *)(uintptr_t)"increment-provider-serial"
-	};
-	struct ca_request		 q;
-	struct ca_now			 ca;
-	char				 err[512];
-
-	if (ca_open(srv, &ca, r) && ca_admits(srv, &ca.options, r)) {
-		if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1)
-			reply_error(r, "%s", err);
-		else if (is_fit(srv, &q, &ca, r))
-			store_entry_ca(entry, &e);
-		ca_request_clear(&q);
-	}
-	ca_close(&ca);
-}
-
 void
 ca_put_pem(struct wbuf *w, const char *text)
 {
@@ -302,16 +340,27 @@ ca_put_pem(struct wbuf *w, const char *text)
 		wb_u8(w, '\n');
 }
 
+/* Adds the root's intermediates, except those that sign leaves. */
+static void
+put_cross_signed(struct wbuf *w, const struct ca_now *ca)
+{
+	const char	*cert;
+
+	for (size_t i = 0; i < ca->root->intermediates.n; i++) {
+		cert = ca->root->intermediates.item[i];
+		if (ca->provider->external ?
+		    !ca_has_signed(ca->root->cert, cert) :
+		    strcmp(cert, ca->signer.cert) != 0)
+			ca_put_pem(w, cert);
+	}
+}
+
 void
 ca_put_chain(struct wbuf *w, const struct ca_now *ca)
 {
-	const struct strs	*others = &ca->root->intermediates;
-
 	if (ca_is_intermediate(ca))
 		ca_put_pem(w, ca->signer.cert);
-	for (size_t i = 0; i < others->n; i++)
-		if (strcmp(others->item[i], ca->signer.cert) != 0)
-			ca_put_pem(w, others->item[i]);
+	put_cross_signed(w, ca);
 }
 
 /* Returns true if a leaf issued now expires before an old root is removed. */
@@ -335,17 +384,17 @@ old_root_outlives_leaf(const struct ca_now *ca)
  * Agents keep the whole chain, for HTTPS clients with a copy of the old root.
  */
 static char *
-with_chain(char *cert, enum identity_role role, const struct ca_now *ca)
+with_chain(const char *cert, const char *issuer, enum identity_role role,
+    const struct ca_now *ca)
 {
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
 	ca_put_pem(&w, cert);
+	if (issuer != NULL || ca_is_intermediate(ca))
+		ca_put_pem(&w, str_or(issuer, ca->signer.cert));
 	if (role != IDENTITY_SERVICE || old_root_outlives_leaf(ca))
-		ca_put_chain(&w, ca);
-	else if (ca_is_intermediate(ca))
-		ca_put_pem(&w, ca->signer.cert);
-	free(cert);
+		put_cross_signed(&w, ca);
 	return wb_detach_str(&w);
 }
 
@@ -389,42 +438,102 @@ limit_life(const struct ca_now *ca, struct ca_terms *t, struct reply *r)
 	return t->life_s > 0;
 }
 
-/* Signs with the number that the log gave.  False: the reply has an error. */
-static bool
-sign(const struct server *srv, const struct sign_request *req, uint64_t index,
-    const struct ca_now *ca, struct issued_cert *a, struct reply *r)
+/* Returns the serial number that the log has given, and empties the reply. */
+static uint64_t
+take_serial(struct reply *r)
 {
-	const char		*cluster = str_or(ca->t.config->cluster, "");
-	struct strs		 dns = { 0 }, ip = { 0 };
-	struct ca_terms		 t = {
-		.cluster = cluster, .dns = &dns, .ip = &ip
-	};
-	struct ca_request	 q;
-	struct rbuf		 b;
-	char			 err[512], *cert = NULL;
+	struct rbuf	 b;
+	uint64_t	 serial;
 
 	rb_init(&b, r->body.p, r->body.len);
-	t.serial = mp_get_uint(&b);
-	t.now_s = ev_wall_ns() / NS_PER_S;
-	t.life_s = ca->options.leaf_ns / NS_PER_S;
+	serial = mp_get_uint(&b);
 	wb_reset(&r->body);
+	return serial;
+}
+
+/* Returns false if the reply has an error, or must wait. */
+static bool
+sign_leaf(struct server *srv, const struct ca_request *q, uint64_t serial,
+    const struct ca_now *ca, struct reply *r, char **chain)
+{
+	struct ca_context	 c = ca_context_of(ca, ca_task_of_call(r));
+	struct strs		 dns = { 0 }, ip = { 0 };
+	struct ca_terms		 t = {
+		.cluster = str_or(ca->t.config->cluster, ""), .serial = serial,
+		.now_s = ev_wall_ns() / NS_PER_S, .dns = &dns, .ip = &ip,
+		.life_s = ca->options.leaf_ns / NS_PER_S
+	};
+	char			 err[512], *cert = NULL, *issuer = NULL;
+
+	*chain = NULL;
 	if (!limit_life(ca, &t, r))
 		return false;
-	if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1) {
-		reply_error(r, "%s", err);
-		return false;
-	}
-	agent_names_select(srv, &q, &dns, &ip);
-	if (ca_sign(&ca->signer, &q, &t, &cert, err, sizeof(err)) == -1)
+	agent_names_select(srv, q, &dns, &ip);
+	if (ca->provider->external &&
+	    ca_request_check_exact(q, &dns, &ip, err, sizeof(err)) == -1)
 		reply_error(r, "%s", err);
 	else {
-		fill_issued(&q, cert, index, cluster, a);
-		a->cert = with_chain(cert, q.id.role, ca);
-		log_debug("connect: signed certificate %s for %s %s", a->serial,
-		    a->agent != NULL ? "agent" : "service", q.id.name);
+		if (ca->provider->sign_leaf(&c, q, &t, &cert, &issuer))
+			*chain = with_chain(cert, issuer, q->id.role, ca);
+		else
+			ca_task_reply(c.task, "", r);
+		if (ca->provider->external && !r->waits)
+			ca_report_signing(srv, r->error);
 	}
+	free(cert);
+	free(issuer);
 	strs_clear(&dns);
 	strs_clear(&ip);
+	return *chain != NULL;
+}
+
+/*
+ * Asks the log for a serial number, which also gives the leaf its index.  An
+ * external provider signs first, and sign() then gets the recorded result.
+ */
+static void
+sign_write(struct server *srv, void *arg, struct wbuf *entry, struct reply *r)
+{
+	const struct sign_request	*req = arg;
+	struct ca_change		 e = {
+		.op = (char *)(uintptr_t)"increment-provider-serial"
+	};
+	struct ca_request		 q;
+	struct ca_now			 ca;
+	char				 err[512], *chain = NULL;
+
+	if (ca_open(srv, &ca, r) &&
+	    (r->call->job != NULL || ca_admits(srv, &ca.options, r))) {
+		ca_task_begin(ca_task_of_call(r), &ca.t);
+		if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1)
+			reply_error(r, "%s", err);
+		else if (is_fit(srv, &q, &ca, r) && (!ca.provider->external ||
+		    sign_leaf(srv, &q, 0, &ca, r, &chain)))
+			store_entry_ca(entry, &e);
+		ca_request_clear(&q);
+	}
+	free(chain);
+	ca_close(&ca);
+}
+
+/* Signs with the number that the log gave.  False: the reply has an error. */
+static bool
+sign(struct server *srv, const struct sign_request *req, uint64_t index,
+    const struct ca_now *ca, struct issued_cert *a, struct reply *r)
+{
+	struct ca_request	 q;
+	uint64_t		 serial = take_serial(r);
+	char			 err[512];
+
+	if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1)
+		reply_error(r, "%s", err);
+	else if (sign_leaf(srv, &q, serial, ca, r, &a->cert)) {
+		fill_issued(&q, a->cert, index,
+		    str_or(ca->t.config->cluster, ""), a);
+		log_debug("connect: signed certificate %s for %s %s", a->serial,
+		    a->agent != NULL ? "agent" : "service", q.id.name);
+	} else if (r->waits)
+		reply_error(r, CHANGED);
 	ca_request_clear(&q);
 	return r->error == NULL;
 }
@@ -486,58 +595,78 @@ may_delegate(const struct server *srv, const struct ca_now *ca, struct reply *r)
 	    may(r->acl, ACL_ACL, MAY_WRITE, "", r));
 }
 
+/* Returns the certificate, or NULL if the reply has an error or must wait. */
+static char *
+sign_intermediate(const struct ca_request *q, uint64_t serial,
+    const struct ca_now *ca, struct reply *r)
+{
+	struct ca_context	 c = ca_context_of(ca, ca_task_of_call(r));
+	struct ca_terms		 t = {
+		.cluster = str_or(ca->t.config->cluster, ""), .serial = serial,
+		.now_s = ev_wall_ns() / NS_PER_S,
+		.life_s = ca->options.intermediate_ns / NS_PER_S
+	};
+	char			*cert = NULL;
+
+	if (!ca->provider->sign_intermediate(&c, q, &t, &cert))
+		ca_task_reply(c.task, "", r);
+	return cert;
+}
+
+static bool
+read_intermediate(const struct sign_request *req, const struct ca_now *ca,
+    struct ca_request *q, struct reply *r)
+{
+	char	 err[512];
+
+	if (ca_intermediate_read(req->csr, str_or(ca->t.config->cluster, ""), q,
+	    err, sizeof(err)) == -1)
+		reply_error(r, "%s", err);
+	return r->error == NULL;
+}
+
 static void
-connect_sign_intermediate_write(struct server *srv, void *arg,
+connect_sign_intermediate_write(struct server *srv, void *req,
     struct wbuf *entry, struct reply *r)
 {
-	const struct sign_request	*req = arg;
-	struct ca_change		 e = {
+	struct ca_change	 e = {
 		.op = (char *)(uintptr_t)"increment-provider-serial"
 	};
-	struct ca_request		 q;
-	struct ca_now			 ca;
-	char				 err[512];
+	struct ca_request	 q = { 0 };
+	struct ca_now		 ca;
+	char			*cert = NULL;
 
-	if (ca_open(srv, &ca, r) && may_delegate(srv, &ca, r)) {
-		if (ca_intermediate_read(req->csr,
-		    str_or(ca.t.config->cluster, ""), &q, err, sizeof(err)) ==
-		    -1)
-			reply_error(r, "%s", err);
-		else
+	if (ca_open(srv, &ca, r) && may_delegate(srv, &ca, r) &&
+	    read_intermediate(req, &ca, &q, r)) {
+		ca_task_begin(ca_task_of_call(r), &ca.t);
+		if (!ca.provider->external ||
+		    (cert = sign_intermediate(&q, 0, &ca, r)) != NULL)
 			store_entry_ca(entry, &e);
-		ca_request_clear(&q);
 	}
+	free(cert);
+	ca_request_clear(&q);
 	ca_close(&ca);
 }
 
 static void
-connect_sign_intermediate_done(struct server *srv, const void *arg,
+connect_sign_intermediate_done(struct server *srv, const void *req,
     uint64_t index, struct reply *r)
 {
-	const struct sign_request	*req = arg;
-	struct ca_terms			 t = { 0 };
-	struct ca_request		 q = { 0 };
-	struct ca_now			 ca;
-	struct rbuf			 b;
-	char				 err[512], *cert = NULL;
+	struct ca_request	 q = { 0 };
+	struct ca_facts		 f;
+	struct ca_now		 ca;
+	uint64_t		 serial = take_serial(r);
+	char			 err[64], *cert = NULL;
 
 	(void)index;
-	rb_init(&b, r->body.p, r->body.len);
-	t.serial = mp_get_uint(&b);
-	wb_reset(&r->body);
-	if (ca_open(srv, &ca, r)) {
-		t.cluster = str_or(ca.t.config->cluster, "");
-		t.now_s = ev_wall_ns() / NS_PER_S;
-		t.life_s = ca.options.intermediate_ns / NS_PER_S;
-		if (ca_intermediate_read(req->csr, t.cluster, &q, err,
-		    sizeof(err)) == -1 || ca_intermediate_sign(&ca.signer, &q,
-		    &t, &cert, err, sizeof(err)) == -1)
-			reply_error(r, "%s", err);
-	}
-	if (cert != NULL) {
+	if (ca_open(srv, &ca, r) && read_intermediate(req, &ca, &q, r))
+		cert = sign_intermediate(&q, serial, &ca, r);
+	if (ca_look(cert, &f, err, sizeof(err)) == -1)
+		reply_error(r, CHANGED);
+	else {
 		mp_str(&r->body, cert);
 		log_info("connect: signed an intermediate certificate with "
-		    "serial number %llu", (unsigned long long)t.serial);
+		    "serial number %llu", (unsigned long long)f.serial);
 	}
 	free(cert);
 	ca_request_clear(&q);

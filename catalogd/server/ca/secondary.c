@@ -37,8 +37,10 @@ static const struct query_pace pace = { 200, 1000, 8000, false };
 enum phase {
 	PHASE_WATCH,		/* it waits for the primary's roots */
 	PHASE_RETRY,
+	PHASE_REQUEST,		/* the provider creates the request */
 	PHASE_SIGN,
 	PHASE_ANNOUNCE,
+	PHASE_INSTALL,		/* the provider takes the certificate */
 	PHASE_APPLY
 };
 
@@ -46,6 +48,7 @@ struct ca_follower {
 	struct server		*srv;
 	struct ev_timer		*timer;
 	void			*call;
+	struct ca_task		*task;
 	struct query_loop	 loop;
 	struct ca_delegation	 next;
 	char			*join_error;
@@ -74,10 +77,10 @@ static bool
 open_ca(const struct server *srv, struct ca_now *ca)
 {
 	struct reply	ignored = { 0 };
-	bool		usable = ca_open(srv, ca, &ignored);
 
+	(void)ca_open_or_first(srv, ca, &ignored);
 	free(ignored.error);
-	return usable;
+	return ca->usable;
 }
 
 /* Returns true if nothing is left for ConnectCA.JoinPrimary to do. */
@@ -117,9 +120,11 @@ secondary_awaits_root(const struct server *srv)
 static bool
 should_follow(const struct ca_follower *f, const struct ca_now *ca)
 {
-	if (ca->t.config != NULL &&
-	    strcmp(str_or(ca->t.config->provider, ""), "consul") != 0)
+	if (ca->provider == NULL)
 		return false;
+	/* An external provider has no root of its own in a secondary. */
+	if (ca->provider->external)
+		return ca_is_intermediate(ca);
 	if (ca->t.roots.n == 0)
 		return secondary_awaits_root(f->srv);
 	/* A secondary of Consul can have the root, but no usable key. */
@@ -153,6 +158,7 @@ enter_phase(struct ca_follower *f, enum phase phase, uint64_t delay_ms)
 	if (phase == PHASE_WATCH || phase == PHASE_RETRY) {
 		schema_clear(&ca_root_schema, &f->next.root);
 		ca_clear(&f->next.intermediate);
+		ca_task_retry(f->task);
 	}
 	f->phase = phase;
 	ev_timer_set(f->timer, delay_ms);
@@ -209,9 +215,22 @@ call_primary(struct ca_follower *f, const char *method, struct schema *schema,
 	wb_free(&w);
 }
 
+/* Handles a function of the provider that has returned false. */
+static void
+interrupted(struct ca_follower *f, enum phase phase)
+{
+	if (!f->task->waits) {
+		fail(f, f->task->error);
+		return;
+	}
+	f->phase = phase;
+	ev_timer_stop(f->timer);
+}
+
 static void
 switch_signer(struct ca_follower *f, const struct ca_now *ca)
 {
+	struct ca_context	 c = ca_context_of(ca, f->task);
 	struct server		*srv = f->srv;
 	struct ca_change	 e = { 0 };
 	struct reply		 r = { 0 };
@@ -219,7 +238,10 @@ switch_signer(struct ca_follower *f, const struct ca_now *ca)
 	bool			 for_hosts = is_secure(srv) &&
 				    (has_joined(srv, ca) || wants_join(f));
 
-	if (secondary_switch_entry(srv, ca, &f->next, for_hosts, &e, err,
+	ca_task_begin(f->task, &ca->t);
+	if (!ca->provider->install_intermediate(&c, &f->next.intermediate))
+		interrupted(f, PHASE_INSTALL);
+	else if (secondary_switch_entry(srv, ca, &f->next, for_hosts, &e, err,
 	    sizeof(err)) == -1)
 		fail(f, err);
 	else if (for_hosts && e.roots.n > CA_ROOTS_MAX)
@@ -232,6 +254,7 @@ switch_signer(struct ca_follower *f, const struct ca_now *ca)
 		    "root %s of datacenter %s", f->next.root.id,
 		    srv->agent.primary_datacenter);
 		enter_phase(f, PHASE_APPLY, APPLY_MS);
+		ca_task_reset(f->task);
 		history_stamp(srv, &e.cause, NULL);
 		ca_propose(srv, &e);
 	}
@@ -252,8 +275,10 @@ announce_or_switch(struct ca_follower *f)
 		secondary_announce_entry(f->srv, &ca, &f->next.root, &e);
 		enter_phase(f, PHASE_ANNOUNCE, ANNOUNCE_MS);
 		ca_propose(f->srv, &e);
-	} else
+	} else if (should_follow(f, &ca))
 		switch_signer(f, &ca);
+	else
+		enter_phase(f, PHASE_WATCH, IDLE_MS);
 	schema_clear(&ca_change_schema, &e);
 	ca_close(&ca);
 }
@@ -266,7 +291,6 @@ on_signed(enum call_status status, const char *error, const uint8_t *body,
 	struct ca		*new = &f->next.intermediate;
 	struct rbuf		 b;
 	const uint8_t		*text;
-	char			 err[256];
 	size_t			 n;
 
 	if (!call_ended(f, status, error))
@@ -275,9 +299,7 @@ on_signed(enum call_status status, const char *error, const uint8_t *body,
 	text = mp_get_raw(&b, &n);
 	if (text != NULL && rb_ok(&b) && n <= CERT_MAX)
 		new->cert = xmemdup_str(text, n);
-	if (ca_check(new, err, sizeof(err)) == -1)
-		fail(f, err);
-	else if (!ca_has_signed(f->next.root.cert, new->cert))
+	if (!ca_has_signed(f->next.root.cert, new->cert))
 		fail(f, "the intermediate certificate is from another root");
 	else if (renewal_ms(new->cert) == 0)
 		fail(f, "the intermediate certificate is not valid yet, or is "
@@ -294,13 +316,14 @@ request_intermediate(struct ca_follower *f, const struct ca_now *ca)
 	struct sign_request	 q = {
 		.datacenter = srv->agent.primary_datacenter
 	};
-	char			 err[256];
+	struct ca_context	 c = ca_context_of(ca, f->task);
 
 	if (ca_is_intermediate(ca) && secondary_has_root(ca, &f->next.root))
-		f->next.intermediate.key = xstrdup(ca->signer.key);
-	if (ca_intermediate_request(f->next.root.cluster, srv->agent.datacenter,
-	    &f->next.intermediate.key, &q.csr, err, sizeof(err)) == -1) {
-		fail(f, err);
+		str_set(&f->next.intermediate.key, ca->signer.key);
+	ca_task_begin(f->task, &ca->t);
+	if (!ca->provider->request_intermediate(&c, f->next.root.cluster,
+	    srv->agent.datacenter, &f->next.intermediate.key, &q.csr)) {
+		interrupted(f, PHASE_REQUEST);
 		return;
 	}
 	if (srv->env.replication_token != NULL)
@@ -362,6 +385,8 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	(void)open_ca(f->srv, &ca);
 	if (!read_active_root(&roots, &f->next.root))
 		fail(f, "the primary datacenter has no active root yet");
+	else if (!should_follow(f, &ca))
+		enter_phase(f, PHASE_WATCH, IDLE_MS);
 	else if (!is_current(f, &ca))
 		request_intermediate(f, &ca);
 	else {
@@ -411,7 +436,9 @@ on_timer(void *arg)
 	if (!should_follow(f, &ca)) {
 		condition_clear(CONDITION_CA_PRIMARY_FAILED, "");
 		enter_phase(f, PHASE_WATCH, IDLE_MS);
-	} else if (f->phase == PHASE_ANNOUNCE)
+	} else if (f->phase == PHASE_REQUEST)
+		request_intermediate(f, &ca);
+	else if (f->phase == PHASE_ANNOUNCE || f->phase == PHASE_INSTALL)
 		switch_signer(f, &ca);
 	else if (f->phase == PHASE_APPLY)
 		fail(f, "the change was not committed to the local Raft log");
@@ -436,6 +463,12 @@ secondary_changed(struct server *srv)
 		start_over(f);
 }
 
+bool
+secondary_is_changing(const struct server *srv)
+{
+	return srv->ca_follower != NULL && srv->ca_follower->phase > PHASE_SIGN;
+}
+
 void
 secondary_set_established(struct server *srv, bool established)
 {
@@ -444,6 +477,7 @@ secondary_set_established(struct server *srv, bool established)
 	if (f != NULL) {
 		enter_phase(f, PHASE_WATCH, 0);
 		ev_timer_free(f->timer);
+		ca_task_free(f->task);
 		free(f->join_error);
 		free(f);
 		srv->ca_follower = NULL;
@@ -455,6 +489,7 @@ secondary_set_established(struct server *srv, bool established)
 	f = srv->ca_follower = xcalloc(1, sizeof(*f));
 	f->srv = srv;
 	f->timer = ev_timer_new(srv->ev, on_timer, f);
+	f->task = ca_task_new(srv, on_timer, f);
 	query_loop_init(&f->loop, &pace);
 	start_over(f);
 }

@@ -15,5 +15,7 @@ void secondary_set_established(struct server *, bool);
 void secondary_changed(struct server *);
 /* Returns true if a datacenter without a CA must not create its own root. */
 bool secondary_awaits_root(const struct server *);
+/* Returns true while a new intermediate certificate is being put to use. */
+bool secondary_is_changing(const struct server *);
 
 #endif

@@ -105,7 +105,8 @@ set_chain(const struct ca_now *ca, const struct ca_delegation *d,
 	else if (cross_sign(ca, &d->root, for_hosts, chain, err, errlen) == -1)
 		return -1;
 	for (size_t i = 0; i < kept->n; i++)
-		if (strcmp(kept->item[i], str_or(ca->signer.cert, "")) != 0)
+		if (!ca_has_signed(d->root.cert, kept->item[i]) &&
+		    strcmp(kept->item[i], str_or(ca->signer.cert, "")) != 0)
 			strs_add(chain, kept->item[i]);
 	strs_add(chain, d->intermediate.cert);
 	return 0;
@@ -123,6 +124,8 @@ set_provider(const struct server *srv, const struct ca_now *ca,
 
 	e->config = ca_copy_config(srv, &ca->t);
 	str_set(&e->config->cluster, d->root.cluster);
+	if (ca->provider->external)
+		return 0;
 	if (ca->options.key != NULL) {
 		old = e->config->config;
 		e->config->config = ca_options_rekey(&old, NULL);

@@ -24,7 +24,9 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
+#include "common/model/vault_options.h"
 #include "common/pki/secure_phase.h"
+#include "common/types/connect.h"
 #include "common/types/phase.h"
 
 /* The names of the rows of SECURITY_CLUSTER. */
@@ -211,6 +213,19 @@ order_follows(uint64_t current, uint64_t order)
 	    order == order_next(current, to);
 }
 
+static bool
+uses_vault(const struct server *srv)
+{
+	struct ca_tables	t;
+	bool			uses;
+
+	store_ca(srv->store, &t);
+	uses = srv->conf.ca.enabled && str_equal(t.config != NULL ?
+	    t.config->provider : srv->conf.ca.provider, VAULT_PROVIDER);
+	schema_clear(&ca_tables_schema, &t);
+	return uses;
+}
+
 static void
 phase_set_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
@@ -226,6 +241,10 @@ phase_set_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, "the cluster cannot reach that security phase "
 		    "from its current one (%s, order %llu)",
 		    phase_name(current), (unsigned long long)current);
+		return;
+	}
+	if (q->order == FIRST_ORDER && uses_vault(srv)) {
+		reply_error(r, VAULT_NOT_SECURE);
 		return;
 	}
 	if (q->order == FIRST_ORDER)

@@ -1,0 +1,212 @@
+/*
+ * The first configuration of the mesh's CA.  See ca_settings.h.
+ *
+ * Like Consul, discod does not check the names and types of Vault's settings.
+ * It passes them on under the names that the API uses.
+ */
+#include "discod/config/ca_settings.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/model/vault_options.h"
+#include "common/pki/pem.h"
+#include "common/schema/walk.h"
+#include "discod/config/secrets.h"
+
+#define PREFIX	"connect.ca_config."
+#define HOUR_NS	(3600 * NS_PER_S)
+
+static const char *const vault_names[] = {
+	"Address", "AuthMethod", "CAFile", "CAPath", "CertFile",
+	"IntermediateCertTTL", "IntermediatePKINamespace",
+	"IntermediatePKIPath", "KeyFile", "Namespace", "PrivateKeyBits",
+	"PrivateKeyType", "RootPKINamespace", "RootPKIPath", "TLSServerName",
+	"TLSSkipVerify", "Token"
+};
+
+void
+ca_settings_collect(struct values *v, const char *path, const struct json *n)
+{
+	struct jw	*jw;
+
+	if (strncasecmp(path, PREFIX, strlen(PREFIX)) != 0)
+		return;
+	for (size_t i = 0; i < NELEM(vault_names); i++) {
+		if (!vault_name_equal(path + strlen(PREFIX), vault_names[i]))
+			continue;
+		jw = jw_new(false);
+		jw_arr(jw);
+		jw_tree(jw, n);
+		jw_end_arr(jw);
+		strmap_put(&v->vault, vault_names[i], jw_text(jw, NULL));
+		jw_free(jw);
+	}
+}
+
+static const char *
+provider_of(const struct values *v)
+{
+	return str_or(v_str(v, KEY_CA_PROVIDER), "consul");
+}
+
+bool
+ca_settings_supported(const struct values *v)
+{
+	return strcmp(provider_of(v), "consul") == 0 ||
+	    strcmp(provider_of(v), VAULT_PROVIDER) == 0;
+}
+
+/* ---- the Config map ---- */
+
+struct members {
+	struct wbuf	 w;
+	size_t		 n;
+};
+
+/* Begins a member, and returns the buffer for its value. */
+static struct wbuf *
+put_name(struct members *m, const char *name)
+{
+	m->n++;
+	mp_str(&m->w, name);
+	return &m->w;
+}
+
+static void
+put_duration(struct members *m, const char *name, int64_t ns)
+{
+	char	 text[64];
+
+	if (ns % HOUR_NS == 0)
+		(void)snprintf(text, sizeof(text), "%lldh",
+		    (long long)(ns / HOUR_NS));
+	else
+		(void)dur_format(ns, text, sizeof(text));
+	mp_str(put_name(m, name), text);
+}
+
+static void
+put_vault(struct members *m, const struct strmap *settings)
+{
+	struct json	*list;
+	const char	*text;
+	char		 err[128];
+
+	for (size_t i = 0; i < settings->n; i++) {
+		text = settings->item[i].val;
+		list = json_parse(text, strlen(text), err, sizeof(err));
+		if (list != NULL && list->child != NULL)
+			any_from_json(list->child,
+			    put_name(m, settings->item[i].key));
+		json_free(list);
+	}
+}
+
+/* Returns the map, which the caller frees. */
+static struct bytes
+build_map(const struct values *v, bool vault)
+{
+	struct members	 m = { .n = 0 };
+	struct wbuf	 map;
+
+	wb_init(&m.w, 0);
+	if (!vault || strmap_get(&v->vault, "IntermediateCertTTL") == NULL)
+		mp_str(put_name(&m, "IntermediateCertTTL"), "8760h");
+	put_duration(&m, "LeafCertTTL", v_num(v, KEY_CA_LEAF_TTL));
+	put_duration(&m, "RootCertTTL", v_num(v, KEY_CA_ROOT_TTL));
+	mp_str(put_name(&m, "RotationPeriod"), "2160h");
+	if (vault)
+		put_vault(&m, &v->vault);
+	if (!vault && v_str(v, KEY_CA_KEY) != NULL)
+		mp_str(put_name(&m, "PrivateKey"), v_str(v, KEY_CA_KEY));
+	if (!vault && v_str(v, KEY_CA_CERT) != NULL)
+		mp_str(put_name(&m, "RootCert"), v_str(v, KEY_CA_CERT));
+	if (v_set(v, KEY_CA_RATE))
+		mp_uint(put_name(&m, "CSRMaxPerSecond"),
+		    (uint64_t)v_num(v, KEY_CA_RATE));
+	wb_init(&map, 0);
+	mp_map(&map, m.n);
+	wb_bytes(&map, m.w.p, m.w.len);
+	explicit_bzero(m.w.p, m.w.len);
+	wb_free(&m.w);
+	return (struct bytes){ map.p, map.len, true };
+}
+
+/* ---- Vault ---- */
+
+static void
+read_file(enum vault_file which, const char *name, const char *cwd,
+    struct config *c)
+{
+	char		 why[PATH_MAX + 128], *path = path_absolute(cwd, name);
+	const char	*reason = "";
+	char		*text;
+
+	if (which == VAULT_CA_PATH)
+		text = pem_read_dir(path, why, sizeof(why));
+	else if (which < VAULT_ROLE_ID_FILE)
+		text = pem_read(path, why, sizeof(why));
+	else if ((text = secret_read(path, &reason)) == NULL)
+		(void)snprintf(why, sizeof(why), "%s: %s", path, reason);
+	if (text == NULL)
+		warning(&c->warnings, NULL, "connect.ca_config: %s; this "
+		    "server cannot use Vault without that file", why);
+	else {
+		strmap_put(&c->catalog.ca.files, name, text);
+		explicit_bzero(text, strlen(text));
+	}
+	free(text);
+	free(path);
+}
+
+/* The files are read for any provider, because the API can change that. */
+static void
+check_vault(const struct values *v, bool selected, const char *cwd,
+    struct config *c)
+{
+	struct vault_options	 o;
+	struct bytes		 map = build_map(v, true);
+	const char		*where = v_where(v, KEY_CA_PROVIDER);
+	char			 err[256];
+
+	vault_options_read(&map, &o);
+	for (enum vault_file i = 0; i < VAULT_FILES; i++)
+		if (o.file[i] != NULL)
+			read_file(i, o.file[i], cwd, c);
+	if (selected && c->secured)
+		warning(&c->warnings, where, "connect.ca_provider: "
+		    VAULT_NOT_SECURE);
+	else if (selected && vault_options_check(&o, err, sizeof(err)) == -1)
+		warning(&c->warnings, where, "connect.ca_config: no CA can be "
+		    "created: %s", err);
+	vault_options_clear(&o);
+	explicit_bzero(map.p, map.n);
+	free(map.p);
+}
+
+void
+ca_settings_build(const struct values *v, const char *cwd, struct config *c)
+{
+	struct conf_ca	*ca = &c->catalog.ca;
+	const char	*cluster = v_str(v, KEY_CA_CLUSTER);
+	bool		 vault = strcmp(provider_of(v), VAULT_PROVIDER) == 0;
+
+	ca->enabled = v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
+	    ca_settings_supported(v);
+	if (!ca->enabled)
+		return;
+	strs_copy(&ca->allow_dns, &v->v[KEY_AUTO_ENCRYPT_ALLOW_DNS].list);
+	strs_copy(&ca->allow_ip, &v->v[KEY_AUTO_ENCRYPT_ALLOW_IP].list);
+	if (cluster != NULL && uuid_valid(cluster))
+		ca->cluster = xstrdup(cluster);
+	ca->provider = xstrdup(provider_of(v));
+	ca->config = build_map(v, vault);
+	check_vault(v, vault, cwd, c);
+}

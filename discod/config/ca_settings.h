@@ -1,0 +1,18 @@
+/*
+ * The first configuration of the mesh's CA, from connect.ca_provider and
+ * connect.ca_config.
+ */
+#ifndef DISCOD_CONFIG_CA_SETTINGS_H
+#define DISCOD_CONFIG_CA_SETTINGS_H
+
+#include "discod/config/config_int.h"
+
+/* Keeps the value if it is one of Vault's settings, which have no keys. */
+void ca_settings_collect(struct values *, const char *path,
+    const struct json *);
+/* Returns true if disco has the configured provider. */
+bool ca_settings_supported(const struct values *);
+/* Fills in catalog.ca.  A fault in Vault's settings is only a warning. */
+void ca_settings_build(const struct values *, const char *cwd, struct config *);
+
+#endif
