@@ -86,6 +86,8 @@ static const struct route routes[] = {
 	{ "/v1/disco/checks/", M_GET, JUDGED, ep_disco_checks, NULL },
 	{ "/v1/disco/services", M_GET, JUDGED, ep_disco_services, NULL },
 	{ "/v1/disco/sidecars", M_GET, JUDGED, ep_disco_sidecars, NULL },
+	{ "/v1/disco/sidecar-report", M_PUT | R_SIDECAR, JUDGED,
+	    ep_disco_sidecar_report, NULL },
 	{ "/v1/disco/degraded", M_GET | R_ALIASED, JUDGED, ep_disco_alone,
 	    "/v1/disco/alone" },
 	{ "/v1/disco/alone", M_GET | R_ALIASED, JUDGED, ep_disco_alone,
@@ -403,13 +405,16 @@ reply_early(struct request *r)
 	return true;
 }
 
-/* Is this one of the reads that a sidecar makes? */
+/* Is this one of the requests that a sidecar makes? */
 static bool
 is_for_sidecar(const struct request *r)
 {
 	const struct route *t = route_find(r->apid, r->path);
 
-	if (r->method != M_GET || t == NULL || (t->flags & R_SIDECAR) == 0)
+	if (strcmp(r->path, "/v1/config/proxy-defaults/global") == 0)
+		return r->method == M_GET;
+	if (t == NULL || (t->flags & R_SIDECAR) == 0 ||
+	    r->method != (t->fn == ep_disco_sidecar_report ? M_PUT : M_GET))
 		return false;
 	return t->fn != ep_query_one ||
 	    strcmp(str_or(strrchr(r->path + strlen(t->path), '/'), ""),

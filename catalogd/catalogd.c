@@ -37,6 +37,7 @@
 #include "catalogd/server/rpc/auto_config.h"
 #include "catalogd/server/rpc/usage.h"
 #include "catalogd/server/stream/listener.h"
+#include "catalogd/sidecar/reports.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sign.h"
 #include "catalogd/takeover.h"
@@ -202,7 +203,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	snprintf(n, sizeof(n), "%u", catalogd_unanswered(c));
 	strmap_put(&st->numbers, "dns.unanswered", n);
 	if (numbers)
-		sidecars_metrics(c->sidecars, &st->numbers);
+		catalogd_mesh_metrics(c, &st->numbers);
 	leader_stats(c, m);
 	if (c->server != NULL) {
 		server_stats(c->server, m);
@@ -227,9 +228,15 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 static void
 api_sidecars(struct proxy_status *status, void *arg)
 {
+	catalogd_mesh_status(arg, status);
+}
+
+static const char *
+api_report_sidecar(struct sidecar_status *status, size_t bytes, void *arg)
+{
 	struct catalogd	*c = arg;
 
-	sidecars_status(c->sidecars, status);
+	return sidecar_reports_add(c->reports, status, bytes, ev_now(c->ev));
 }
 
 /* ---- configuration ---- */
@@ -567,6 +574,7 @@ start_agent(struct catalogd *c)
 		.commit = api_commit, .end_commit = api_end_commit,
 		.new_token = api_new_token, .judge = catalogd_judge,
 		.stats = api_stats, .alone = leader_alone,
+		.report_sidecar = api_report_sidecar,
 		.sidecars = api_sidecars, .ask_dns = catalogd_ask_dns,
 		.call = route_call, .cancel = route_cancel,
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
@@ -644,6 +652,7 @@ start_sidecars(struct catalogd *c)
 {
 	const struct sidecar_env env = {
 		.ev = c->ev, .agent = c->agent, .api = c->api,
+		.reports = c->reports,
 		.lists = c->lists, .conf = &c->conf, .acl = &c->cat.acl,
 		.call = route_call, .cancel = route_cancel, .route = c->route,
 		.send = send_to_proxyd, .congested = is_proxyd_congested,

@@ -11,10 +11,10 @@
 #include "catalogd/agent/exposed.h"
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
+#include "catalogd/catalogd_mesh.h"
 #include "catalogd/credentials.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/handlers.h"
-#include "catalogd/sidecar/sidecars.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -353,7 +353,7 @@ check_sidecars(const struct catalogd *c)
 	check_other_proxies(c);
 	if (c->sidecars != NULL)
 		check_transparent(c);
-	sidecars_status(c->sidecars, &status);
+	catalogd_mesh_status(c, &status);
 	for (i = 0; i < status.sidecars.n; i++) {
 		s = &status.sidecars.item[i];
 		check_paths(s);

@@ -9,6 +9,7 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd_mesh.h"
+#include "catalogd/sidecar/reports.h"
 #include "catalogd/sidecar/sidecars.h"
 
 /*
@@ -117,13 +118,36 @@ catalogd_mesh_confirmed(struct catalogd *c)
 void
 catalogd_mesh_observed(struct catalogd *c, const struct imsg *m)
 {
-	c->mesh->outdated |= sidecars_observed(c->sidecars, m);
+	struct proxy_status status;
+
+	if (c->sidecars == NULL || !imsg_read(m, &proxy_status_schema, &status))
+		return;
+	sidecar_reports_replace(c->reports, &status);
+	c->mesh->outdated = true;
+}
+
+void
+catalogd_mesh_status(const struct catalogd *c, struct proxy_status *status)
+{
+	sidecars_status(c->sidecars, status);
+	sidecar_reports_list(c->reports, status, ev_now(c->ev));
+}
+
+void
+catalogd_mesh_metrics(const struct catalogd *c, struct strmap *numbers)
+{
+	struct proxy_status status;
+
+	catalogd_mesh_status(c, &status);
+	sidecar_reports_metrics(c->reports, &status, numbers);
+	schema_clear(&proxy_status_schema, &status);
 }
 
 void
 catalogd_mesh_start(struct catalogd *c)
 {
 	c->mesh = xcalloc(1, sizeof(*c->mesh));
+	c->reports = sidecar_reports_new(c->agent);
 }
 
 void
@@ -133,5 +157,6 @@ catalogd_mesh_stop(struct catalogd *c)
 		return;
 	record(c);
 	schema_clear(&mesh_ports_schema, &c->mesh->sent);
+	sidecar_reports_free(c->reports);
 	free(c->mesh);
 }

@@ -15,5 +15,9 @@ void catalogd_mesh_link(struct catalogd *);
 void catalogd_mesh_confirmed(struct catalogd *);
 /* Handles IMSG_PROXY_STATUS. */
 void catalogd_mesh_observed(struct catalogd *, const struct imsg *);
+/* Fills in the status of all sidecars of this node; the caller clears it. */
+void catalogd_mesh_status(const struct catalogd *, struct proxy_status *);
+/* Adds the metrics "proxy.*". */
+void catalogd_mesh_metrics(const struct catalogd *, struct strmap *);
 
 #endif

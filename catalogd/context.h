@@ -61,6 +61,7 @@ struct catalogd {
 	struct local_reads	*reads;		/* NULL on a server */
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */
+	struct sidecar_reports	*reports;
 	struct catalogd_mesh	*mesh;
 	struct containers	*containers;	/* NULL unless enabled */
 	struct externals	*externals;	/* NULL unless enabled */

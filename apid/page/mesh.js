@@ -1,6 +1,6 @@
 /*
  * Reads the connections of a service in the mesh: its callers and upstreams, the
- * intention that decides each, and what this agent's proxyd has observed.
+ * intention that decides each, and what this node's sidecars have observed.
  */
 import { ApiError, chosen, get, isHome, path } from "./api.js";
 import { ownerOf, SUFFIX } from "./sidecars.js";
@@ -15,7 +15,9 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
  *     SourcePeer?: string, SourceSamenessGroup?: string }} Intention
  * @typedef {{ Upstream: string, Datacenter: string, Attempts: number, Failures: number, Failing: boolean,
  *     Empty: boolean, LastError: string }} Path
- * @typedef {{ ID: string, Service: string, Denied: number, Problems: string[], Paths: Path[] }} Sidecar
+ * @typedef {{ Service: string, Connections: number, Denied: number, Failures: number, LastError: string }} Caller
+ * @typedef {{ ID: string, Service: string, Denied: number, Problems: string[], Notices: string[], Paths: Path[],
+ *     Callers: Caller[] }} Sidecar
  * @typedef {{ Source: string, Destination: string }} Call
  * @typedef {{ intentions: Intention[], byDefault: boolean }} Rules
  */
@@ -33,14 +35,15 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
  * @property {string} [misspelt] The source of an allow that differs only in letter case.
  * @property {string} [error] Why a part of this could not be read.
  * @property {boolean} [empty] No healthy instance can take the connection.
- * @property {Path[]} paths What proxyd has observed.
+ * @property {Path[]} paths What the caller's sidecars have observed.
+ * @property {Caller[]} [arrivals] What the destination's sidecars have observed.
  */
 
 /**
  * @typedef {object} Context
  * @property {AbortSignal} signal
  * @property {string} datacenter The one that the view shows.
- * @property {Sidecar[]} sidecars Those that this agent's proxyd serves.
+ * @property {Sidecar[]} sidecars Those that report to this agent.
  * @property {Call[]} calls Those to and from the service that transparent sidecars have reported.
  */
 
@@ -133,7 +136,8 @@ async function readCallers(c, name) {
 /** @param {Context} c @param {string} name @returns {Promise<Connection[]>} */
 async function callersOf(c, name) {
 	const seen = c.calls.filter(x => same(x.Destination, name)).map(x => x.Source);
-	const declared = new Set([...await readCallers(c, name), ...seen]);
+	const arrivals = c.sidecars.filter(s => same(s.Service, name)).flatMap(s => s.Callers);
+	const declared = new Set([...await readCallers(c, name), ...seen, ...arrivals.map(x => x.Service)]);
 	const rules = await readRules(c.signal, name, chosen()).catch(unknown);
 	const named = "error" in rules ? [] : rules.intentions.map(x => x.SourceName);
 
@@ -142,6 +146,7 @@ async function callersOf(c, name) {
 		undeclared: source !== "*" && !declared.has(source),
 		seen: seen.includes(source),
 		paths: pathsOf(c, source, name, ""),
+		arrivals: arrivals.filter(x => x.Service === source),
 		..."error" in rules ? rules : decide(rules, source),
 	}));
 }
@@ -171,7 +176,7 @@ async function readUpstream(c, source, upstream) {
 
 	try {
 		const rules = await readRules(signal, target.Service, dc);
-		/* proxyd's own token may see instances that the user's does not. */
+		/* The sidecar's own token may see instances that the user's does not. */
 		const empty = paths.length > 0 ? paths.some(p => p.Empty) : !target.failover &&
 			!(await get(path("health", "connect", target.Service), { signal, params: { dc } })).some(isHealthy);
 
@@ -188,7 +193,7 @@ async function readUpstream(c, source, upstream) {
  */
 export async function readMesh(signal, name, proxies) {
 	/** @type {Sidecar[]} */
-	const sidecars = isHome() ? await get(path("disco", "sidecars"), { signal }) ?? [] : [];
+	const sidecars = isHome() ? await get(path("disco", "sidecars"), { signal, params: { all: "1" } }) ?? [] : [];
 	/** @type {Call[]} Older servers lack the route. */
 	const calls = await get(path("disco", "virtual-calls", name), { signal }).catch(() => null) ?? [];
 	const c = { signal, datacenter: proxies[0].Node.Datacenter, sidecars, calls };

@@ -38,6 +38,24 @@ function observation(p, allowed) {
 		sentence(p.LastError)));
 }
 
+/**
+ * Returns the totals of the destination's sidecars, or else those of the caller's.
+ * @param {Connection} c @returns {HTMLElement | null}
+ */
+function totals({ arrivals = [], paths }) {
+	/** @param {number[]} numbers */
+	const sum = numbers => numbers.reduce((a, b) => a + b, 0);
+	const denied = sum(arrivals.map(x => x.Denied)), failed = sum(arrivals.map(x => x.Failures));
+	const error = arrivals.find(x => x.LastError)?.LastError, attempts = sum(paths.map(p => p.Attempts));
+
+	if (arrivals.length > 0)
+		return remark(count(sum(arrivals.map(x => x.Connections)), "connection") + " arrived",
+			denied > 0 ? ", " + denied + " denied" : "", failed > 0 ? ", " + failed + " failed" : "", ".",
+			error ? " Last error: " + error + "." : "");
+	return attempts === 0 || paths.some(p => p.Failing) ? null :
+		remark(count(attempts, "attempt") + ", " + sum(paths.map(p => p.Failures)) + " failed.");
+}
+
 /** @param {Connection} c @returns {Content} */
 function decision({ allowed, intention: x, error, query }) {
 	const by = allowed ? "Allowed by the " : "Denied by the ";
@@ -71,6 +89,7 @@ function box(c) {
 		c.misspelt ? remark("The intention for " + c.misspelt + " does not apply, because an allow needs the same letter case.") : null,
 		c.seen ? remark("A transparent sidecar has called the virtual address.") : null,
 		c.undeclared ? remark("No upstream to this service was found.") : null,
+		totals(c),
 		c.empty ? fault("No healthy instance with a sidecar was found.") : c.paths.map(p => observation(p, c.allowed))));
 }
 
@@ -81,7 +100,8 @@ function ownBox(name, proxies, sidecars) {
 	return el("div", { class: "self" }, el("div", { class: "card" }, el("strong", {}, name),
 		(healthy < proxies.length ? fault : remark)(healthy + " of " + count(proxies.length, "instance") + " healthy in the mesh"),
 		denied > 0 ? remark(count(denied, "connection") + " denied") : null,
-		sidecars.map(s => [s.Problems.map(p => fault(sentence(p))), s.Paths.filter(p => p.Upstream === "").map(p => observation(p))])));
+		sidecars.map(s => [s.Problems.map(p => fault(sentence(p))), s.Notices.map(n => remark(sentence(n))),
+			s.Paths.filter(p => p.Upstream === "").map(p => observation(p))])));
 }
 
 /** @param {string} name @returns {HTMLElement} */

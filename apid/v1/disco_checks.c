@@ -4,9 +4,11 @@
  * accepted, with the reason.
  * /v1/disco/degraded (or alone): the agent's view while there is no leader.
  * /v1/disco/services: where this agent's services are defined.
- * /v1/disco/sidecars: the sidecars that proxyd serves.
+ * /v1/disco/sidecars: the status of this node's sidecars.
+ * /v1/disco/sidecar-report: where a sidecar outside proxyd sends its status.
  * /v1/disco/dns/explain: what dnsd makes of a name.
  */
+#include "apid/http/body.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/v1/handlers.h"
@@ -82,9 +84,25 @@ sidecar_list(struct request *r, const uint8_t *body, size_t len)
 void
 ep_disco_sidecars(struct request *r)
 {
-	struct empty	none = { 0 };
+	const struct sidecars_request q = {
+		.all = params_get(&r->params, "all") != NULL
+	};
 
-	ask_catalogd(r, "Agent.Sidecars", &empty_schema, &none, sidecar_list);
+	ask_catalogd(r, "Agent.Sidecars", &sidecars_request_schema, &q,
+	    sidecar_list);
+}
+
+/* A newer sidecar may send more fields, so unknown ones are ignored. */
+void
+ep_disco_sidecar_report(struct request *r)
+{
+	struct sidecar_status status;
+
+	if (body_json(r, &sidecar_status_schema, 0, &status) == -1)
+		return;
+	ask_catalogd(r, "Agent.ReportSidecar", &sidecar_status_schema, &status,
+	    done_empty);
+	schema_clear(&sidecar_status_schema, &status);
 }
 
 static void

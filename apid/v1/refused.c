@@ -51,6 +51,7 @@ static const struct {
 	{ "/v1/acl/rules/translate", OBJECT_NONE },
 	{ "/v1/acl/templated-policy/", OBJECT_NONE },
 	{ "/v1/agent/connect/authorize", OBJECT_NONE },
+	{ "/v1/disco/sidecar-report", OBJECT_NONE },
 	{ "/v1/discovery-chain/", OBJECT_NONE },
 	{ "/v1/internal/", OBJECT_NONE },
 	{ "/v1/agent/reload", OBJECT_NONE }	/* reload-failed reports it. */

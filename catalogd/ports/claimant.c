@@ -209,6 +209,34 @@ add_sidecar(const struct ports_env *env, struct claimant *c,
 	schema_clear(&sidecar_schema, &settings);
 }
 
+/* A service may register the port of its own metrics, for Prometheus to find. */
+const char *
+ports_metrics_fault(const struct ports *all, const char *service,
+    const char *address)
+{
+	const struct claim	*claim;
+	const struct mesh_port	*facts;
+	struct listen_entry	 at;
+
+	if (all == NULL || !listen_entry_parse(&at, address))
+		return NULL;
+	if (is_agents_own(&all->env, &at))
+		return AGENTS_OWN;
+	if (all->by_number[at.port] == NULL)
+		return NULL;
+	TAILQ_FOREACH(claim, &all->by_number[at.port]->claims, entry) {
+		facts = &claim->use.facts;
+		if (port_is_check(&claim->use) || facts->remote ||
+		    (facts->role == PORT_REGISTERED &&
+		    str_equal(facts->owner, service)))
+			continue;
+		if (listen_overlaps(&claim->use.at, &at) ||
+		    (facts->local && listen_is_loopback(&at)))
+			return "the address belongs to a service";
+	}
+	return NULL;
+}
+
 /* ---- registered addresses ---- */
 
 /* Returns "HOST:PORT", which the caller frees. */

@@ -78,6 +78,12 @@ uint64_t ports_version(const struct ports *, const char *id);
 /* Removes from the settings what the sidecar may not use, and says why. */
 void ports_restrict(const struct ports *, struct sidecar *,
     struct strs *problems);
+/*
+ * Returns NULL if a sidecar of that service may serve its metrics at the address,
+ * or else a static reason.  Metrics own no port, and yield to every other use.
+ */
+const char *ports_metrics_fault(const struct ports *, const char *service,
+    const char *address);
 /* Fills in what checkd must guard.  The caller clears the list. */
 void ports_list(const struct ports *, struct mesh_ports *);
 /* Sets the members that exempt a check from the rules. */

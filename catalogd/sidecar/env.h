@@ -12,6 +12,7 @@ struct sidecar_env {
 	struct agent		*agent;
 	struct agent_api	*api;
 	struct lists		*lists;
+	struct sidecar_reports	*reports;
 	const struct conf_agent	*conf;
 	const struct conf_acl	*acl;
 

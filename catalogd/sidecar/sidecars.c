@@ -2,8 +2,6 @@
  * The sidecars that proxyd serves; see sidecars.h.
  */
 #include <bsd/sys/queue.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,16 +9,17 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/exposed.h"
 #include "catalogd/sidecar/fetch.h"
+#include "catalogd/sidecar/reports.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
-#include "common/base/duration.h"
 #include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/pki/x509.h"
 #include "common/privsep/log_budget.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/envoy_settings.h"
 #include "common/types/acl.h"
 
 /* A burst of registrations causes one pass over the services in this time. */
@@ -40,6 +39,8 @@ struct entry {
 	struct sidecar		 settings;
 	struct strs		 problems;	/* of the registration */
 	struct strmap		 upstreams;	/* also the unserved ones */
+	char			*metrics;	/* even if it is not served */
+	const char		*metrics_fault;	/* why it is not, or NULL */
 	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
 	uint64_t		 claims;	/* their version */
@@ -61,13 +62,8 @@ struct sidecars {
 	uint64_t		 gen;		/* the agent's, last reviewed */
 	uint64_t		 confirmed;	/* see sidecars_confirm() */
 	struct ev_timer		*timer, *tokens_timer;
-	struct proxy_status	 observed;	/* by proxyd; sorted by ID */
-	bool			 has_observed;
 	size_t			 draining;	/* see DRAINING_MAX */
 };
-
-static const struct sidecar_status *find_observed(const struct sidecars *,
-    const char *id);
 
 static void *
 on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
@@ -257,6 +253,8 @@ has_lost_address(const struct sidecar *old, const struct sidecar *settings)
 		if (!has_upstream(settings, old->upstreams.item[i].listen))
 			return true;
 	return !str_equal(old->service, settings->service) ||
+	    (old->metrics != NULL &&
+	    !str_equal(old->metrics, settings->metrics)) ||
 	    (old->target != NULL && !str_equal(old->target, settings->target)) ||
 	    (old->listen != NULL && !str_equal(old->listen, settings->listen));
 }
@@ -307,6 +305,24 @@ entry_follow(struct entry *e, const struct sidecar *settings, const char *token)
 		check_token(e);
 }
 
+static const char *
+metrics_fault(const struct entry *e, const char *service)
+{
+	return ports_metrics_fault(e->all->env.agent->ports, service,
+	    e->metrics);
+}
+
+static void
+restrict_metrics(struct entry *e, struct sidecar *settings)
+{
+	str_set(&e->metrics, settings->metrics);
+	if ((e->metrics_fault = metrics_fault(e, settings->service)) == NULL)
+		return;
+	xasprintf(VEC_ADD(&settings->notices), SIDECAR_NO_METRICS, e->metrics,
+	    e->metrics_fault);
+	str_set(&settings->metrics, NULL);
+}
+
 /*
  * Applies a change of the registration, its token or its claims.  A new listener
  * waits until checkd guards it.  A lost address waits for nothing, because
@@ -336,6 +352,7 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 		strmap_put(&e->upstreams, settings.upstreams.item[i].listen,
 		    settings.upstreams.item[i].name);
 	ports_restrict(all->env.agent->ports, &settings, &e->problems);
+	restrict_metrics(e, &settings);
 	spellings_restrict(all->spellings, &settings, &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
 		log_owned(LOG_ACCEPTED, agent_owner_of(&s->svc),
@@ -377,6 +394,7 @@ entries_free(struct entries *list)
 		entry_clear(e);
 		strs_clear(&e->problems);
 		strmap_clear(&e->upstreams);
+		free(e->metrics);
 		free(e);
 	}
 }
@@ -410,8 +428,9 @@ entry_new(struct sidecars *all)
 static bool
 is_in_use(const struct entry *e)
 {
-	const struct sidecar_status *s = find_observed(e->all, e->settings.id);
+	const struct sidecar_status *s;
 
+	s = sidecar_reports_find(e->all->env.reports, e->settings.id);
 	return s != NULL && (s->open > 0 || s->listening.n > 0);
 }
 
@@ -474,6 +493,7 @@ on_review(void *arg)
 		else if (e != NULL && (e->gen != s->gen ||
 		    e->confirmed != confirmed ||
 		    e->claims != version || e->drain_end_ms != 0 ||
+		    e->metrics_fault != metrics_fault(e, e->settings.service) ||
 		    strcmp(e->token, token_of(all, s)) != 0))
 			entry_update(e, s, confirmed);
 	}
@@ -520,7 +540,6 @@ sidecars_free(struct sidecars *all)
 	limit_free(all->spellings);
 	ev_timer_free(all->timer);
 	ev_timer_free(all->tokens_timer);
-	schema_clear(&proxy_status_schema, &all->observed);
 	free(all);
 }
 
@@ -570,46 +589,13 @@ sidecars_send_all(struct sidecars *all)
 
 /* ---- status ---- */
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	const struct sidecar_status *x = a, *y = b;
-
-	return strcmp(str_or(x->id, ""), str_or(y->id, ""));
-}
-
-bool
-sidecars_observed(struct sidecars *all, const struct imsg *m)
-{
-	struct proxy_status status;
-
-	if (all == NULL || !imsg_read(m, &proxy_status_schema, &status))
-		return false;
-	if (status.sidecars.n > 0)
-		qsort(status.sidecars.item, status.sidecars.n,
-		    sizeof(*status.sidecars.item), compare_ids);
-	schema_clear(&proxy_status_schema, &all->observed);
-	all->observed = status;
-	all->has_observed = true;
-	return true;
-}
-
-static const struct sidecar_status *
-find_observed(const struct sidecars *all, const char *id)
-{
-	const struct sidecar_status_vec	*list = &all->observed.sidecars;
-	const struct sidecar_status	 key = { .id = (char *)(uintptr_t)id };
-
-	return list->n == 0 ? NULL :
-	    bsearch(&key, list->item, list->n, sizeof(key), compare_ids);
-}
-
 static bool
 is_closed(const struct sidecars *all, const struct mesh_port *port)
 {
-	const struct sidecar_status *found = find_observed(all, port->id);
+	const struct sidecar_status *found;
 
-	return all->has_observed &&
+	found = sidecar_reports_find(all->env.reports, port->id);
+	return sidecar_reports_have_proxyd(all->env.reports) &&
 	    (found == NULL || !strs_has(&found->listening, port->address));
 }
 
@@ -633,7 +619,7 @@ sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
 	}
 	list->ports.n = n;
 	TAILQ_FOREACH(e, &all->entries, entry) {
-		found = find_observed(all, e->settings.id);
+		found = sidecar_reports_find(all->env.reports, e->settings.id);
 		for (n = 0; found != NULL && n < found->listening.n; n++) {
 			address = found->listening.item[n];
 			if (str_equal(address, e->settings.listen) ||
@@ -653,22 +639,17 @@ static void
 entry_status(const struct entry *e, struct sidecar_status *status)
 {
 	const struct sidecar_status	 key = { .id = e->settings.id };
-	const struct sidecar_status	*found = find_observed(e->all, key.id);
-	const struct sidecar		*state = follower_state(e->follower);
+	const struct sidecar_status	*found;
 	size_t				 i;
 
+	found = sidecar_reports_find(e->all->env.reports, key.id);
 	schema_copy(&sidecar_status_schema, status, found != NULL ? found :
 	    &key);
 	str_set(&status->service, e->settings.service);
 	strmap_copy(&status->upstreams, &e->upstreams);
 	for (i = 0; i < e->problems.n; i++)
 		strs_add(&status->problems, e->problems.item[i]);
-	follower_problems(e->follower, &status->problems);
-	follower_problem_services(e->follower, &status->problem_services);
-	if (state != NULL) {
-		status->cert_from = state->cert_from;
-		status->cert_to = state->cert_to;
-	}
+	follower_status(e->follower, status);
 }
 
 void
@@ -679,75 +660,7 @@ sidecars_status(const struct sidecars *all, struct proxy_status *status)
 	memset(status, 0, sizeof(*status));
 	if (all == NULL)
 		return;
-	status->denied = all->observed.denied;
-	status->failures = all->observed.failures;
 	TAILQ_FOREACH(e, &all->entries, entry)
 		if (e->drain_end_ms == 0)
 			entry_status(e, VEC_ADD(&status->sidecars));
-}
-
-static void
-put_number(struct strmap *numbers, const char *name, int64_t value)
-{
-	char text[24];
-
-	snprintf(text, sizeof(text), "%" PRId64, value);
-	strmap_put(numbers, name, text);
-}
-
-static bool
-has_failing_check(struct agent *agent, const char *service)
-{
-	struct local_check *k;
-
-	RB_FOREACH(k, local_checks, &agent->checks)
-		if (!k->deleted && agent_check_failing(k) &&
-		    str_equal(k->chk.service_name, service))
-			return true;
-	return false;
-}
-
-/* Counts the paths that fail although their destination counts as healthy. */
-static int64_t
-count_broken_paths(struct agent *agent, const struct sidecar_status *s)
-{
-	const struct sidecar_path	*path;
-	int64_t				 n = 0;
-
-	for (size_t i = 0; i < s->paths.n; i++) {
-		path = &s->paths.item[i];
-		n += path->failing && (str_empty(path->upstream) ?
-		    !has_failing_check(agent, s->service) : !path->empty);
-	}
-	return n;
-}
-
-void
-sidecars_metrics(const struct sidecars *all, struct strmap *numbers)
-{
-	struct proxy_status		 status;
-	const struct sidecar_status	*s;
-	int64_t				 from, to, left, least = 100;
-	int64_t				 impaired = 0, broken = 0;
-	size_t				 i;
-
-	if (all == NULL)
-		return;
-	sidecars_status(all, &status);
-	for (i = 0; i < status.sidecars.n; i++) {
-		s = &status.sidecars.item[i];
-		impaired += s->problems.n > 0;
-		broken += count_broken_paths(all->env.agent, s);
-		from = gotime_ns(&s->cert_from) / NS_PER_S;
-		to = gotime_ns(&s->cert_to) / NS_PER_S;
-		left = to - ev_wall_ns() / NS_PER_S;
-		if (to > from && 100 * left / (to - from) < least)
-			least = 100 * left / (to - from);
-	}
-	put_number(numbers, "proxy.denied", (int64_t)status.denied);
-	put_number(numbers, "proxy.failures", (int64_t)status.failures);
-	put_number(numbers, "proxy.impaired_sidecars", impaired);
-	put_number(numbers, "proxy.broken_paths", broken);
-	put_number(numbers, "proxy.cert_left_percent", least > 0 ? least : 0);
-	schema_clear(&proxy_status_schema, &status);
 }

@@ -23,16 +23,12 @@ void sidecars_refresh(struct sidecars *);
 void sidecars_send_all(struct sidecars *);
 /* checkd knows the claims up to this value of ports_changes(). */
 void sidecars_confirm(struct sidecars *, uint64_t changes);
-/* Stores what proxyd reports in IMSG_PROXY_STATUS, or returns false. */
-bool sidecars_observed(struct sidecars *, const struct imsg *);
 /*
  * Adds the addresses that proxyd listens on, which can lag behind the claims,
  * and removes the public ports that it is not known to lack.
  */
 void sidecars_add_listeners(const struct sidecars *, struct mesh_ports *);
-/* Fills in the status of all sidecars; the caller clears it. */
+/* Fills in their status, without the totals; the caller clears it. */
 void sidecars_status(const struct sidecars *, struct proxy_status *);
-/* Adds the metrics "proxy.*". */
-void sidecars_metrics(const struct sidecars *, struct strmap *);
 
 #endif

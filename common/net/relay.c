@@ -20,6 +20,7 @@ struct side {
 	struct relay	*relay;
 	struct side	*other;
 	struct stream	*stream;	/* NULL: over */
+	uint64_t	*bytes;		/* counts its data, or NULL */
 	size_t		 burst;		/* bytes since it last waited */
 	bool		 waits;
 	bool		 eof;		/* nothing more is relayed from it */
@@ -236,6 +237,8 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 
 	note_response(from, NULL);
 	from->relay->moved = true;
+	if (from->bytes != NULL)
+		*from->bytes += n;
 	stream_write(from->other->stream, p, n);
 	side_charge(from, n);
 	if (from->waits || side_queued(from->other) > from->relay->high)
@@ -349,6 +352,13 @@ relay_pass_errors(struct relay *r)
 	stream_reset_on_close(r->local.stream, true);
 	stream_on_write_error(r->net.stream, on_write_error);
 	stream_on_write_error(r->local.stream, on_write_error);
+}
+
+void
+relay_count(struct relay *r, uint64_t *from_net, uint64_t *from_local)
+{
+	r->net.bytes = from_net;
+	r->local.bytes = from_local;
 }
 
 void

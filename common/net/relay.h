@@ -50,6 +50,8 @@ void relay_on_response(struct relay *, relay_response_fn *);
  * early or the process dies, so only an orderly end looks like one.
  */
 void relay_pass_errors(struct relay *);
+/* Adds the bytes from each side to a counter, which must outlive the relay. */
+void relay_count(struct relay *, uint64_t *from_net, uint64_t *from_local);
 /* Lowers the number of bytes that wait for a side before its source pauses. */
 void relay_limit(struct relay *, size_t);
 void relay_free(struct relay *);	/* closes both, no callback */

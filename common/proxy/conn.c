@@ -9,6 +9,7 @@
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/gate.h"
+#include "common/proxy/traffic.h"
 
 /* Only so many get large buffers, so that the limit fits into the memory. */
 #define LARGE_CONNS	256
@@ -102,6 +103,7 @@ engine_conn_free(struct engine_conn *conn)
 	sidecar->engine->status_version++;
 	if (conn->relay != NULL)
 		relay_free(conn->relay);
+	traffic_end(conn);
 	stream_free(conn->net);
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);

@@ -13,6 +13,7 @@
 #include "common/net/socket_file.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/envoy_settings.h"
 #include "common/proxy/gate_rules.h"
 #include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
@@ -361,6 +362,7 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	str_set(&sidecar->id, service->id);
 	str_set(&sidecar->service,
 	    str_or(service->proxy.destination_service_name, ""));
+	envoy_settings_describe(&service->proxy, config, sidecar);
 	sidecar->handshake_ms = timeout_of(config, "handshake_timeout_ms",
 	    SIDECAR_HANDSHAKE_MS);
 	sidecar->target_ms = timeout_of(config, "local_connect_timeout_ms",
@@ -590,6 +592,7 @@ sidecar_set_instances(struct upstream_target *target,
 		if (sidecar_instance_fault(&list->item[i], target) == NULL)
 			sidecar_describe_instance(&list->item[i], target, home,
 			    VEC_ADD(&target->instances));
+	target->unusable = list->n - target->instances.n;
 }
 
 void

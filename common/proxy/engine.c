@@ -14,6 +14,7 @@
 #include "common/net/relay.h"
 #include "common/privsep/log_budget.h"
 #include "common/proxy/engine_int.h"
+#include "common/proxy/metrics.h"
 #include "common/proxy/mtls.h"
 
 #define BIND_RETRY_MS	2000
@@ -278,6 +279,10 @@ sidecar_free(struct engine_sidecar *sidecar)
 	sidecar->engine->status_version++;
 	sidecar_stop(sidecar);
 	engine_release_tables(sidecar);
+	metrics_leave(sidecar);
+	sidecar->engine->callers -= sidecar->status.callers.n;
+	sidecar->engine->past_connections += sidecar->status.inbound +
+	    sidecar->status.outbound;
 	sidecar->engine->past_denied += sidecar->status.denied;
 	sidecar->engine->past_failures += sidecar->status.failures;
 	schema_clear(&sidecar_status_schema, &sidecar->status);
@@ -348,6 +353,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		merged.phase = state->phase;
 		merged.listen = state->listen;
 		merged.target = state->target;
+		merged.metrics = state->metrics;
 		merged.upstreams = state->upstreams;
 		state = &merged;
 	}
@@ -369,6 +375,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		engine_hurry_handshakes(sidecar);
 	engine_reauthorize(sidecar);
 	engine_review_redirected(sidecar);
+	metrics_assign(sidecar, &old);
 	schema_clear(&sidecar_schema, &old);
 }
 
@@ -448,12 +455,14 @@ engine_listen(struct engine *engine, const char *id, const char *address,
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
-	if (listener == NULL) {
+	if (str_empty(id))
+		metrics_bound(engine->metrics, address, fd, NULL);
+	else if (listener == NULL)
 		close(fd);
-		return;
+	else {
+		listener->fd = fd;
+		open_listener(listener);
 	}
-	listener->fd = fd;
-	open_listener(listener);
 }
 
 void
@@ -462,7 +471,9 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
-	if (listener != NULL)
+	if (str_empty(id))
+		metrics_bound(engine->metrics, address, -1, error);
+	else if (listener != NULL)
 		set_problem(listener, error);
 }
 
@@ -477,16 +488,20 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 	struct sidecar_status		*status;
 
 	*all = (struct proxy_status){
+		.connections = engine->past_connections,
 		.denied = engine->past_denied, .failures = engine->past_failures
 	};
 	RB_FOREACH(sidecar, engine_ids, &ids) {
 		status = VEC_ADD(&all->sidecars);
 		schema_copy(&sidecar_status_schema, status, &sidecar->status);
 		str_set(&status->id, sidecar->state.id);
+		metrics_notices(sidecar, &status->notices);
+		all->connections += status->inbound + status->outbound;
 		all->denied += status->denied;
 		all->failures += status->failures;
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
-			if (listener->exposed == NULL)
+			if (listener->exposed == NULL &&
+			    !is_for_redirected(listener))
 				engine_path_status(listener,
 				    VEC_ADD(&status->paths));
 			if (listener->acceptor != NULL)
@@ -528,6 +543,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
 	engine->path_timer = ev_timer_new(ev, engine_review_paths, engine);
+	engine->metrics = metrics_ports_new(engine);
 	engine->bind = bind;
 	engine->arg = arg;
 	return engine;
@@ -548,6 +564,7 @@ engine_free(struct engine *engine)
 		return;
 	engine_retain(engine, &none);
 	engine_end_tables(engine);
+	metrics_ports_free(engine->metrics);
 	relays_free(engine->relays);
 	handshakes_free(engine->queue);
 	limit_free(engine->conns);

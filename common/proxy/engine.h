@@ -16,7 +16,8 @@ struct engine;
 
 /*
  * Asks the owner for a listening socket, which it passes to engine_listen(), at
- * once or later.  The request is repeated after engine_bind_failed().
+ * once or later.  The request is repeated after engine_bind_failed().  A request
+ * for a port of metrics has no ID, and the response has an empty one.
  */
 typedef void engine_bind_fn(const struct sidecar_socket *, void *arg);
 

@@ -9,6 +9,8 @@
  *	outbound.c	from the local application to an upstream
  *	redirect.c	the same for a transparent sidecar
  *	path.c		whether those connections arrive
+ *	traffic.c	their counters
+ *	metrics_*.c	the ports that serve those to Prometheus
  */
 #ifndef COMMON_PROXY_ENGINE_INT_H
 #define COMMON_PROXY_ENGINE_INT_H
@@ -40,6 +42,7 @@ struct engine_conn {
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
 	struct limit_share	 share;	/* counts in handshakes, then conns */
+	struct traffic_cluster	*cluster;	/* counts the relay, or NULL */
 
 	/* Inbound */
 	bool			 denied;
@@ -82,6 +85,7 @@ enum path_stage {
 
 struct engine_path {
 	struct sidecar_path	 status;
+	struct traffic_cluster	*cluster;
 	char			*address;	/* of the last failure */
 	struct stream		*retry;		/* to that address, or NULL */
 	uint64_t		 failed_ms, retried_ms;
@@ -119,6 +123,10 @@ struct engine_sidecar {
 	struct engine_listener_list listeners;
 	struct engine_conn_list	 conns;
 	struct sidecar_status	 status;	/* the counters and the error */
+	LIST_HEAD(, traffic_cluster) clusters;
+	struct metrics_port	*metrics;	/* or NULL */
+	LIST_ENTRY(engine_sidecar) metrics_entry;
+	const char		*metrics_fault;	/* why it has none, or NULL */
 	uint64_t		 log_ms;	/* when the interval began */
 	unsigned		 log_lines;	/* in this interval */
 	bool			 listed;	/* during engine_retain() */
@@ -136,7 +144,10 @@ struct engine {
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
 	struct engine_load	 load;
-	uint64_t		 past_denied, past_failures;	/* removed */
+	struct metrics_ports	*metrics;
+	size_t			 callers;	/* in the sidecars' status */
+	/* These are the totals of the sidecars that were removed. */
+	uint64_t		 past_connections, past_denied, past_failures;
 	uint64_t		 status_version;
 	struct rng		 rng;
 	struct ev_timer		*bind_timer, *path_timer;

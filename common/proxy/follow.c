@@ -286,20 +286,6 @@ follower_state(const struct follower *f)
 }
 
 void
-follower_problem_services(const struct follower *f, struct strmap *services)
-{
-	const struct feed *feed, *origin;
-
-	TAILQ_FOREACH(feed, &f->feeds, entry) {
-		origin = feed_origin(feed);
-		if (origin->problem != NULL &&
-		    origin->request.kind == FEED_SERVICE)
-			strmap_put(services, origin->problem,
-			    origin->request.name);
-	}
-}
-
-void
 follower_problems(const struct follower *f, struct strs *problems)
 {
 	const struct feed	*feed, *origin;
@@ -317,4 +303,28 @@ follower_problems(const struct follower *f, struct strs *problems)
 	xasprintf(&text, NOT_ALLOWED, f->state.service);
 	strs_add(problems, text);
 	free(text);
+}
+
+/* A registration names its upstreams, but nothing names a virtual one. */
+static bool
+names_other_service(const struct feed *feed)
+{
+	return feed->request.kind == FEED_SERVICE ||
+	    (feed->request.kind == FEED_CHAIN && feed->upstream->is_virtual);
+}
+
+void
+follower_status(const struct follower *f, struct sidecar_status *status)
+{
+	const struct feed *feed, *origin;
+
+	follower_problems(f, &status->problems);
+	TAILQ_FOREACH(feed, &f->feeds, entry) {
+		origin = feed_origin(feed);
+		if (origin->problem != NULL && names_other_service(feed))
+			strmap_put(&status->problem_services, origin->problem,
+			    origin->request.name);
+	}
+	status->cert_from = f->reported.cert_from;
+	status->cert_to = f->reported.cert_to;
 }

@@ -129,10 +129,10 @@ void follower_set_phase(struct follower *, enum sidecar_phase);
 void follower_use(struct follower *, const char *address);
 /* Returns the state if changed() has been called, and else NULL. */
 const struct sidecar *follower_state(const struct follower *);
+/* Adds the feeds' problems and the validity of the certificate to a status. */
+void follower_status(const struct follower *, struct sidecar_status *);
 /* Adds a sentence for each feed that is failing. */
 void follower_problems(const struct follower *, struct strs *);
-/* Maps each problem about a service's instances to that service's name. */
-void follower_problem_services(const struct follower *, struct strmap *);
 
 /*
  * The results of a request.  All arguments are borrowed.  The roots, the

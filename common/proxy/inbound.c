@@ -8,6 +8,7 @@
 #include "common/net/handshakes.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
+#include "common/proxy/traffic.h"
 
 #define LAST_HANDSHAKE_MS	1000
 
@@ -24,6 +25,10 @@ authorize(struct engine_conn *conn)
 		return true;
 	conn->denied = true;
 	sidecar->status.denied++;
+	traffic_count_caller(conn, CALLER_DENIED, match != NULL ?
+	    "an intention denied it" : sidecar->intentions != NULL ?
+	    "the default policy denied it" :
+	    "the sidecar's token cannot read the intentions");
 	if (match != NULL)
 		engine_report(sidecar, "denied %s at %s access to %s by the "
 		    "intention %s => %s", conn->caller, conn->peer,
@@ -92,6 +97,8 @@ on_target_connected(struct stream *stream, void *arg)
 	engine_path_passed(listener_of(conn), PATH_CONNECT,
 	    str_or(conn->sidecar->state.target, ""));
 	engine_conn_relay(conn);
+	traffic_begin(conn, listener_of(conn));
+	traffic_count_caller(conn, CALLER_CONNECTED, NULL);
 }
 
 static void
@@ -108,6 +115,7 @@ on_target_closed(struct stream *stream, const char *why, void *arg)
 	engine_path_failed(listener_of(conn), PATH_CONNECT,
 	    str_or(sidecar->state.target, ""), "%s",
 	    sidecar->status.last_error);
+	traffic_count_caller(conn, CALLER_FAILED, sidecar->status.last_error);
 	engine_conn_free(conn);
 }
 
@@ -136,6 +144,8 @@ on_secured(struct stream *stream, void *arg)
 		    "service %s has no port", conn->caller, state->service);
 		engine_path_failed(listener_of(conn), PATH_CONNECT, "",
 		    "the service %s has no port", state->service);
+		traffic_count_caller(conn, CALLER_FAILED,
+		    "the service has no port");
 		engine_conn_free(conn);
 		return;
 	}

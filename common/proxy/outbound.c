@@ -14,6 +14,7 @@
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
+#include "common/proxy/traffic.h"
 
 #define ATTEMPTS_MAX	5
 /* A later reset ends a connection that was idle, and is no refusal. */
@@ -82,6 +83,7 @@ on_secured(struct stream *stream, void *arg)
 	engine_path_passed(listener_of(conn), PATH_HANDSHAKE,
 	    conn->instance.address);
 	engine_conn_relay(conn);
+	traffic_begin(conn, listener_of(conn));
 	relay_on_response(conn->relay, on_response);
 }
 

@@ -13,6 +13,7 @@
 
 #include "common/base/util.h"
 #include "common/proxy/engine_int.h"
+#include "common/proxy/traffic.h"
 
 #define REVIEW_MS	2000
 #define RETRY_MS	3000	/* the timeout of the engine's own attempt */
@@ -39,7 +40,7 @@ static void
 recover(struct engine_listener *listener)
 {
 	stop_retry(listener);
-	listener->path.status.failing = false;
+	listener->path.status.failing = listener->path.status.broken = false;
 	engine_of(listener)->status_version++;
 }
 
@@ -50,6 +51,7 @@ engine_path_clear(struct engine_listener *listener)
 
 	stop_retry(listener);
 	schema_clear(&sidecar_path_schema, &path->status);
+	traffic_cluster_unref(path->cluster);
 	free(path->address);
 	memset(path, 0, sizeof(*path));
 }
@@ -63,13 +65,16 @@ engine_path_assign(struct engine_listener *listener)
 
 	if (to == NULL)
 		to = &application;
-	if (strcmp(str_or(status->upstream, ""), str_or(to->name, "")) == 0 &&
+	if (listener->path.cluster != NULL &&
+	    strcmp(str_or(status->upstream, ""), str_or(to->name, "")) == 0 &&
 	    strcmp(str_or(status->datacenter, ""),
 	    str_or(to->datacenter, "")) == 0)
 		return;
 	engine_path_clear(listener);
 	str_set(&status->upstream, to->name);
 	str_set(&status->datacenter, to->datacenter);
+	listener->path.cluster = traffic_cluster_ref(listener->sidecar,
+	    to->name, to->datacenter);
 }
 
 void
@@ -91,7 +96,13 @@ engine_path_failed(struct engine_listener *listener, enum path_stage stage,
 	str_set(&path->address, address);
 	path->failed_ms = ev_now(engine->ev);
 	path->status.failures++;
-	path->status.failing = true;
+	path->status.failing = path->status.broken = true;
+	if (stage == PATH_CHOICE)
+		path->cluster->none_healthy++;
+	else if (stage != PATH_RESPONSE) {
+		path->cluster->attempts++;
+		path->cluster->failures++;
+	}
 	path->status.last_error_at = gotime_of(ev_wall_ns());
 	str_set(&path->status.error_service, NULL);
 	str_set(&path->status.error_node, NULL);
@@ -113,6 +124,10 @@ engine_path_passed(struct engine_listener *listener, enum path_stage stage,
 	if (listener == NULL || !listener->path.status.failing)
 		return;
 	path = &listener->path;
+	if (stage >= path->stage) {
+		listener->path.status.broken = false;
+		engine_of(listener)->status_version++;
+	}
 	if (path->stage == PATH_CHOICE ||
 	    (stage >= path->stage && strcmp(path->address, address) == 0))
 		recover(listener);

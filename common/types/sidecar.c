@@ -18,8 +18,10 @@ SCHEMA_DEFINE(sidecar_socket, SIDECAR_SOCKET)
 SCHEMA_DEFINE(mesh_port, MESH_PORT)
 SCHEMA_DEFINE(mesh_ports, MESH_PORTS)
 SCHEMA_DEFINE(sidecar_path, SIDECAR_PATH)
+SCHEMA_DEFINE(sidecar_caller, SIDECAR_CALLER)
 SCHEMA_DEFINE(sidecar_status, SIDECAR_STATUS)
 SCHEMA_DEFINE(proxy_status, PROXY_STATUS)
+SCHEMA_DEFINE(sidecars_request, SIDECARS_REQUEST)
 
 void
 sidecar_instances_clear(struct sidecar_instance_vec *instances)

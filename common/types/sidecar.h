@@ -47,6 +47,7 @@ SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
  * the table with the number Table, or else in Instances.  Neither is set until
  * they have been read, and Failed means that an attempt to do so has failed.
  * In a sidecar's state, the filter's digest FilterID takes the place of Filter.
+ * Unusable counts the instances that were left out of Instances.
  */
 #define UPSTREAM_TARGET(F, T)						\
 	F(T, STR, , service, "Service", 0, NULL)			\
@@ -56,6 +57,7 @@ SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
 	F(T, STR, , filter_id, "FilterID", 0, NULL)			\
 	F(T, BOOL, , only_passing, "OnlyPassing", 0, NULL)		\
 	F(T, BOOL, , failed, "Failed", 0, NULL)				\
+	F(T, UINT, , unusable, "Unusable", S_OPT, NULL)			\
 	F(T, UINT, , table, "Table", 0, NULL)				\
 	F(T, LIST, sidecar_instance, instances, "Instances", 0, NULL)
 SCHEMA_DECLARE(upstream_target, UPSTREAM_TARGET)
@@ -143,6 +145,11 @@ enum sidecar_phase {
 	F(T, STR, , outbound, "Outbound", S_OPT, NULL)			\
 	F(T, UINT, , idle_ms, "IdleMs", S_OPT, NULL)			\
 	F(T, BOOL, , mesh_only, "MeshOnly", S_OPT, NULL)		\
+	/* Prometheus scrapes this address, and gets these labels. */	\
+	F(T, STR, , metrics, "Metrics", S_OPT, NULL)			\
+	F(T, STRMAP, , labels, "Labels", S_OPT, NULL)			\
+	/* Each names a setting that has no effect. */			\
+	F(T, STRS, , notices, "Notices", S_OPT, NULL)			\
 	F(T, STR, , cert, "Cert", 0, NULL)				\
 	F(T, STR, , key, "Key", S_SECRET|S_NOJSON, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
@@ -227,8 +234,8 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
  * The connections of a sidecar to one upstream, which it accepts at Address.
  * Without Upstream, they are those to its application at Address.  Failing means
  * that the cause of LastError persists, and Empty that there is no healthy
- * instance.  ErrorService and ErrorNode are those of the instance that LastError
- * names, if any.
+ * instance.  Broken means that no connection has worked since then.  ErrorService
+ * and ErrorNode are those of the instance that LastError names, if any.
  */
 #define SIDECAR_PATH(F, T)						\
 	F(T, STR, , upstream, "Upstream", 0, NULL)			\
@@ -237,19 +244,38 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
 	F(T, UINT, , attempts, "Attempts", 0, NULL)			\
 	F(T, UINT, , failures, "Failures", 0, NULL)			\
 	F(T, BOOL, , failing, "Failing", 0, NULL)			\
+	F(T, BOOL, , broken, "Broken", 0, NULL)				\
 	F(T, BOOL, , empty, "Empty", 0, NULL)				\
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
-	F(T, STR, , error_service, "ErrorService", S_OPT|S_NOJSON, NULL) \
-	F(T, STR, , error_node, "ErrorNode", S_OPT|S_NOJSON, NULL)	\
+	F(T, STR, , error_service, "ErrorService", S_OPT|S_OMIT, NULL)	\
+	F(T, STR, , error_node, "ErrorNode", S_OPT|S_OMIT, NULL)	\
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)
 SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
+
+/*
+ * The connections from one service to a sidecar.  Connections counts those that
+ * reached the application, and Failures those that were allowed but did not.
+ */
+#define SIDECAR_CALLER(F, T)						\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, UINT, , connections, "Connections", 0, NULL)		\
+	F(T, UINT, , denied, "Denied", 0, NULL)				\
+	F(T, UINT, , failures, "Failures", 0, NULL)			\
+	F(T, STR, , last_error, "LastError", 0, NULL)			\
+	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)
+SCHEMA_DECLARE(sidecar_caller, SIDECAR_CALLER)
+
+/* A sidecar's status has at most this many of each. */
+#define SIDECAR_CALLERS_MAX	64
+#define SIDECAR_REPORT_PATHS_MAX 300
 
 /*
  * What has been observed of a sidecar.  Inbound and Outbound count the
  * connections that were relayed, and Denied those that an intention refused or
  * closed.  LastError is the most recent denial or failure.  Problems lists what
  * keeps the sidecar, or a part of it, from working now.  ProblemServices maps a
- * problem to the service whose instances it is about.
+ * problem to the service that it is about.  Notices do not affect the traffic.
+ * External means that the sidecar is a process of its own.
  */
 #define SIDECAR_STATUS(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
@@ -265,8 +291,11 @@ SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)		\
 	F(T, STRS, , problems, "Problems", S_EMPTY, NULL)		\
 	F(T, STRMAP, , problem_services, "ProblemServices",		\
-	    S_OPT|S_NOJSON, NULL)					\
+	    S_OPT|S_OMIT, NULL)						\
+	F(T, STRS, , notices, "Notices", S_EMPTY, NULL)			\
 	F(T, LIST, sidecar_path, paths, "Paths", S_EMPTY, NULL)		\
+	F(T, LIST, sidecar_caller, callers, "Callers", S_EMPTY, NULL)	\
+	F(T, BOOL, , external, "External", S_OMIT, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
 	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)
 SCHEMA_DECLARE(sidecar_status, SIDECAR_STATUS)
@@ -274,8 +303,14 @@ SCHEMA_DECLARE(sidecar_status, SIDECAR_STATUS)
 /* The totals include sidecars that are gone, so they only grow. */
 #define PROXY_STATUS(F, T)						\
 	F(T, LIST, sidecar_status, sidecars, "Sidecars", S_EMPTY, NULL)	\
+	F(T, UINT, , connections, "Connections", 0, NULL)		\
 	F(T, UINT, , denied, "Denied", 0, NULL)				\
 	F(T, UINT, , failures, "Failures", 0, NULL)
 SCHEMA_DECLARE(proxy_status, PROXY_STATUS)
+
+/* All asks for the external sidecars too. */
+#define SIDECARS_REQUEST(F, T)						\
+	F(T, BOOL, , all, "All", 0, NULL)
+SCHEMA_DECLARE(sidecars_request, SIDECARS_REQUEST)
 
 #endif

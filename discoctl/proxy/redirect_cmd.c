@@ -41,6 +41,11 @@ read_ports(struct ctl *c, const char *id, struct redirect *r)
 	for (size_t i = 0; i < settings.exposed.n; i++)
 		xasprintf(VEC_ADD(&r->skip_inbound), "%d",
 		    (int)port_of(settings.exposed.item[i].listen));
+	if (settings.metrics != NULL &&
+	    port_of(settings.metrics) != r->inbound_port &&
+	    port_of(settings.metrics) != port_of(settings.target))
+		xasprintf(VEC_ADD(&r->skip_inbound), "%d",
+		    (int)port_of(settings.metrics));
 	strs_clear(&problems);
 	schema_clear(&sidecar_schema, &settings);
 	schema_clear(&node_service_schema, &service);

@@ -20,11 +20,13 @@
 #include "common/net/socket_file.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/engine.h"
+#include "common/proxy/envoy_settings.h"
 #include "common/types/virtual.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/envoy_needs.h"
 #include "discoctl/proxy/ipv6_switch.h"
 #include "discoctl/proxy/registration.h"
+#include "discoctl/proxy/report.h"
 #include "discoctl/proxy/run.h"
 #include "discoctl/proxy/task.h"
 
@@ -40,6 +42,8 @@ struct proxy {
 	struct tasks		*tasks;
 	struct engine		*engine;
 	struct sidecar		 settings;
+	struct strs		 problems;	/* of the registration */
+	char			*default_metrics;	/* or NULL */
 	struct followers	*followers;
 	struct follower		*follower;
 	struct ev_timer		*release_timer;	/* ends RESERVED_MS */
@@ -318,6 +322,8 @@ on_registration(const struct node_service *service, void *arg)
 		refuse_envoy_needs(p, service);
 	sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
 	describe_transparent(p, service, old.outbound != NULL, &problems);
+	envoy_settings_default_metrics(&service->proxy, p->default_metrics,
+	    &p->settings);
 	if (p->exit_ms != 0)
 		p->settings.phase = SIDECAR_OUTBOUND_ONLY;
 	for (i = 0; i < problems.n; i++)
@@ -325,8 +331,36 @@ on_registration(const struct node_service *service, void *arg)
 	if (!schema_equal(&sidecar_schema, &old, &p->settings))
 		p->follower = follower_replace(p->followers, p->follower,
 		    &p->settings, "");
-	strs_clear(&problems);
+	strs_clear(&p->problems);
+	p->problems = problems;
 	schema_clear(&sidecar_schema, &old);
+}
+
+/* Completes the engine's status, as the agent does for proxyd's sidecars. */
+static bool
+on_report(struct sidecar_status *status, void *arg)
+{
+	const struct proxy		*p = arg;
+	const struct sidecar_upstream	*upstream;
+	struct proxy_status		 all;
+
+	if (p->follower == NULL || p->deregistered)
+		return false;
+	engine_status(p->engine, &all);
+	if (all.sidecars.n > 0)
+		schema_copy(&sidecar_status_schema, status, all.sidecars.item);
+	schema_clear(&proxy_status_schema, &all);
+	str_set(&status->id, p->settings.id);
+	str_set(&status->service, p->settings.service);
+	for (size_t i = 0; i < p->settings.upstreams.n; i++) {
+		upstream = &p->settings.upstreams.item[i];
+		strmap_put(&status->upstreams, upstream->listen,
+		    upstream->name);
+	}
+	for (size_t i = 0; i < p->problems.n; i++)
+		strs_add(&status->problems, p->problems.item[i]);
+	follower_status(p->follower, status);
+	return true;
 }
 
 /* ---- the process ---- */
@@ -374,6 +408,22 @@ raise_descriptor_limit(void)
 	}
 }
 
+/*
+ * A site's Consul may have merged proxy-defaults without being told to, whereas
+ * this agent does not.  Like Envoy, the proxy takes the address at its start.
+ */
+static void
+read_default_metrics(struct proxy *p, struct ctl *c)
+{
+	struct answer answer;
+
+	free(mesh_request(c, "GET", "/v1/config/proxy-defaults/global?stale",
+	    NULL, &answer));
+	str_set(&p->default_metrics,
+	    json_text(json_get(answer.json, "Config"), ENVOY_METRICS_KEY));
+	answer_free(&answer);
+}
+
 static void
 start_followers(struct proxy *p, struct ctl *c)
 {
@@ -407,6 +457,8 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	raise_descriptor_limit();
 	p.ev = ev_new();
 	start_followers(&p, c);
+	if (p.for_envoy)
+		read_default_metrics(&p, c);
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	engine_on_demand(p.engine, on_demand);
@@ -422,6 +474,8 @@ proxy_run(struct ctl *c, const struct node_service *service,
 		on_registration(service, &p);
 	if (origin == PROXY_TO_REGISTER)
 		registration_keep(p.ev, p.tasks, service);
+	if (origin != PROXY_FROM_OPTIONS)
+		report_start(p.ev, p.tasks, on_report, &p);
 	ev_run(p.ev);
 	engine_free(p.engine);
 	if (origin == PROXY_TO_REGISTER)

@@ -1,7 +1,7 @@
 /*
  * The diagnosis of a connection in the service mesh; see mesh.h.  It applies
  * the proxy's own rules to the resolver, the intentions and the instances, and
- * adds what this node's proxyd has observed.  If those show no obstacle, it
+ * adds what this node's sidecars have reported.  If those show no obstacle, it
  * tries a connection.  The first obstacle becomes the verdict.
  */
 #include <errno.h>
@@ -25,7 +25,7 @@
 #include "discoctl/why/mesh.h"
 
 #define ATTEMPT_S	12	/* longer than the default connect timeout */
-#define STATUS_S	3	/* for proxyd's status to follow a test */
+#define STATUS_S	3	/* for a status to follow a test */
 
 struct diagnosis {
 	const char	*source, *destination;
@@ -35,13 +35,15 @@ struct diagnosis {
 	char		*listen;	/* its local address; NULL: none */
 	char		*sidecar;	/* the ID of the one that has it */
 	struct strs	 others;	/* the source's other upstreams */
-	bool		 has_source;	/* proxyd serves a sidecar of it */
+	bool		 has_source;	/* a sidecar of it has reported */
 	/* The source has a transparent sidecar on this node. */
 	bool		 transparent;
 	bool		 has_upstream;	/* to the destination */
 	bool		 sees_none;	/* the token sees no instance */
 	bool		 not_listening;	/* on the upstream's address */
 	bool		 tried, arrived;	/* the test connection */
+	size_t		 usable;	/* instances of the destination */
+	size_t		 unreachable;	/* those whose application is down */
 };
 
 enum weight { REMARK, OBSTACLE };
@@ -125,7 +127,7 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 {
 	const struct check_service_node	*entry;
 	struct why_item			*item;
-	size_t				 i, usable = 0;
+	size_t				 i;
 
 	d->why->item = xcalloc(list->n + 1, sizeof(*item));
 	for (i = 0; i < list->n; i++) {
@@ -139,7 +141,7 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		item->answered =
 		    sidecar_instance_fault(entry, d->target) == NULL;
 		item->why = describe_fault(entry, d->target);
-		usable += item->answered;
+		d->usable += item->answered;
 	}
 	d->sees_none = list->n == 0;
 	if (list->n == 0 && !str_empty(d->target->filter))
@@ -150,7 +152,7 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		note(d, OBSTACLE, "No instance of %s that your token can read "
 		    "has a sidecar. Check the spelling, and run: discoctl why "
 		    "%s", d->target->service, d->target->service);
-	if (list->n == 0 || usable > 0)
+	if (list->n == 0 || d->usable > 0)
 		return;
 	note(d, OBSTACLE, "No instance of %s can take connections.",
 	    d->target->service);
@@ -192,6 +194,75 @@ check_upstreams(struct diagnosis *d, const struct sidecar_status *s)
 	}
 }
 
+struct when {
+	char	text[sizeof("2000-01-01T00:00:00Z")];
+};
+
+static const char *
+format_time(struct when *when, const struct gotime *t)
+{
+	const time_t at = (time_t)(gotime_ns(t) / NS_PER_S);
+
+	return strftime(when->text, sizeof(when->text), "%FT%TZ",
+	    gmtime(&at)) > 0 ? when->text : "?";
+}
+
+/* A test connection is more recent than what the source's sidecar has seen. */
+static void
+check_outbound(struct diagnosis *d, const struct sidecar_status *s)
+{
+	const struct sidecar_path	*path;
+	struct when			 when;
+
+	for (size_t i = 0; !d->tried && i < s->paths.n; i++) {
+		path = &s->paths.item[i];
+		if (strcasecmp(str_or(path->upstream, ""),
+		    d->destination) != 0 || strcasecmp(str_or(path->datacenter,
+		    ""), str_or(d->datacenter, "")) != 0)
+			continue;
+		if (path->broken)
+			note(d, OBSTACLE, "The last connection of the sidecar "
+			    "%s failed at %s: %s.", str_or(s->id, ""),
+			    format_time(&when, &path->last_error_at),
+			    str_or(path->last_error, ""));
+		note(d, REMARK, "%s has made %llu attempts to reach %s, of "
+		    "which %llu failed.", str_or(s->id, ""),
+		    (unsigned long long)path->attempts, d->destination,
+		    (unsigned long long)path->failures);
+	}
+}
+
+static void
+check_inbound(struct diagnosis *d, const struct sidecar_status *s)
+{
+	const struct sidecar_caller	*caller;
+	const struct sidecar_path	*path;
+	struct when			 when;
+
+	for (size_t i = 0; !d->tried && i < s->paths.n; i++) {
+		path = &s->paths.item[i];
+		if (path->broken && str_empty(path->upstream) &&
+		    ++d->unreachable == d->usable && d->datacenter == NULL)
+			note(d, OBSTACLE, "The sidecar %s cannot reach its "
+			    "application: %s.", str_or(s->id, ""),
+			    str_or(path->last_error, ""));
+	}
+	for (size_t i = 0; !d->tried && i < s->callers.n; i++) {
+		caller = &s->callers.item[i];
+		if (!str_equal(caller->service, d->source))
+			continue;
+		note(d, REMARK, "Of the connections from %s to %s, %llu "
+		    "arrived, %llu were denied and %llu failed.", d->source,
+		    str_or(s->id, ""), (unsigned long long)caller->connections,
+		    (unsigned long long)caller->denied,
+		    (unsigned long long)caller->failures);
+		if (!str_empty(caller->last_error))
+			note(d, REMARK, "The last of them that did not arrive "
+			    "was at %s: %s.", format_time(&when,
+			    &caller->last_error_at), caller->last_error);
+	}
+}
+
 /* A fault of one destination's sidecar is no obstacle: callers use the next. */
 static void
 check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
@@ -200,8 +271,7 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 	const char	*id = str_or(s->id, "");
 	bool		 is_source = strcasecmp(service, d->source) == 0;
 	int64_t		 expiry_ns = gotime_ns(&s->cert_to);
-	time_t		 at;
-	char		 when[32];
+	struct when	 when;
 	size_t		 i;
 
 	if (!is_source && strcasecmp(service, d->target->service) != 0)
@@ -212,14 +282,18 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 		    "an expired certificate");
 	for (i = 0; i < s->problems.n; i++)
 		note(d, REMARK, "%s: %s", id, s->problems.item[i]);
-	if (is_source)
+	for (i = 0; i < s->notices.n; i++)
+		note(d, REMARK, "%s: %s", id, s->notices.item[i]);
+	if (is_source) {
 		check_upstreams(d, s);
+		check_outbound(d, s);
+	}
+	if (strcasecmp(service, d->target->service) == 0)
+		check_inbound(d, s);
 	if (str_empty(s->last_error) || (is_source && d->tried))
 		return;
-	at = (time_t)(gotime_ns(&s->last_error_at) / NS_PER_S);
-	strftime(when, sizeof(when), "%FT%TZ", gmtime(&at));
-	note(d, REMARK, "The last error of %s was at %s: %s", id, when,
-	    s->last_error);
+	note(d, REMARK, "The last error of %s was at %s: %s", id,
+	    format_time(&when, &s->last_error_at), s->last_error);
 }
 
 static void
@@ -259,8 +333,8 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 		schema_clear(&sidecar_status_schema, &status);
 	}
 	if (!d->has_source && !d->tried && !d->transparent)
-		note(d, REMARK, "proxyd serves no sidecar of %s on this node "
-		    "that your token can read, so its certificate and upstreams "
+		note(d, REMARK, "No sidecar of %s that your token can read "
+		    "reports to this agent, so its certificate and upstreams "
 		    "were not checked.", d->source);
 	else if (d->has_source && !d->has_upstream && !d->transparent)
 		note_no_upstream(d);
@@ -270,11 +344,12 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 
 /* ---- the test connection ---- */
 
-/* What proxyd reports about the upstream. */
+/* What the sidecar reports about the upstream. */
 struct observation {
 	char	*error;		/* of a path that is failing, or NULL */
 	int64_t	 error_ns;
-	bool	 served;	/* proxyd has the sidecar */
+	bool	 served;	/* the agent has the sidecar's status */
+	bool	 external;	/* That status outlasts the sidecar. */
 	bool	 has_instance;
 };
 
@@ -292,6 +367,7 @@ observe(struct ctl *c, const struct diagnosis *d, struct observation *o)
 	str_set(&o->error, NULL);
 	if (row != NULL)
 		free(mesh_decode(&sidecar_status_schema, row, &s));
+	o->external = s.external;
 	for (size_t i = 0; i < s.paths.n; i++) {
 		const struct sidecar_path *path = &s.paths.item[i];
 
@@ -323,7 +399,7 @@ has_failed_since(const struct observation *o, int64_t start_ns)
 	return o->error != NULL && o->error_ns >= start_ns;
 }
 
-/* Returns true if proxyd's status may not include the test connection yet. */
+/* Returns true if the status may not include the test connection yet. */
 static bool
 is_outdated(const struct observation *o, enum attempt_result result,
     int64_t start_ns)
@@ -375,13 +451,13 @@ try_path(struct ctl *c, struct diagnosis *d)
 	enum attempt_result	 result = attempt(c, d, start_ns, &o);
 
 	/* proxyd's status explains a port on which it does not listen. */
-	d->tried = result != ATTEMPT_REFUSED || !o.served;
+	d->tried = result != ATTEMPT_REFUSED || !o.served || o.external;
 	d->arrived = result == ATTEMPT_ARRIVED;
 	if (d->arrived && o.error != NULL)
 		note(d, REMARK, "%s: %s.", has_failed_since(&o, start_ns) ?
 		    "Not all connections succeed" :
 		    "An earlier connection failed", o.error);
-	else if (result == ATTEMPT_REFUSED && !o.served)
+	else if (result == ATTEMPT_REFUSED && d->tried)
 		note(d, OBSTACLE, "Nothing listens on %s for the sidecar %s. "
 		    "Start your own proxy for it, or set connect.proxyd and "
 		    "restart this agent.", d->listen, d->sidecar);
@@ -396,7 +472,7 @@ try_path(struct ctl *c, struct diagnosis *d)
 
 /* ---- the verdict ---- */
 
-/* What this node's proxyd has observed is still worth showing. */
+/* What this node's sidecars have observed is still worth showing. */
 static void
 give_up(struct diagnosis *d, const char *error)
 {

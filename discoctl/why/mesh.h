@@ -8,7 +8,7 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 
-#define SIDECARS_PATH	"/v1/disco/sidecars"
+#define SIDECARS_PATH	"/v1/disco/sidecars?all"
 
 /*
  * Fills in a result that the caller clears.  It prints nothing.  The datacenter

@@ -12,6 +12,7 @@
 #include "common/types/acl.h"
 #include "common/types/agent.h"
 #include "common/types/rpc.h"
+#include "common/types/sidecar.h"
 #include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -20,7 +21,8 @@ static struct schema *const schemas[] = {
 	&service_def_schema, &check_def_schema, &register_request_schema,
 	&acl_token_schema, &acl_policy_schema, &acl_role_schema,
 	&acl_binding_rule_schema, &acl_auth_method_schema,
-	&acl_login_params_schema, &acl_asked_schema, &old_acl_schema
+	&acl_login_params_schema, &acl_asked_schema, &old_acl_schema,
+	&sidecar_status_schema
 };
 
 static size_t

@@ -3,6 +3,7 @@
  * settings is literal and has a port, and every timeout is set.  The input is
  * also parsed as the target of a check.
  */
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "common/base/addr.h"
@@ -22,6 +23,17 @@ check_address(const char *text)
 		abort();
 }
 
+/* Prometheus would reject a whole scrape because of one invalid name. */
+static void
+check_label(const char *name)
+{
+	if (!isalpha((unsigned char)*name) && *name != '_')
+		abort();
+	for (; *name != '\0'; name++)
+		if (!isalnum((unsigned char)*name) && *name != '_')
+			abort();
+}
+
 static void
 check_settings(const struct node_service *service)
 {
@@ -34,6 +46,10 @@ check_settings(const struct node_service *service)
 		check_address(s.listen);
 	if (s.target != NULL)
 		check_address(s.target);
+	if (s.metrics != NULL)
+		check_address(s.metrics);
+	for (i = 0; i < s.labels.n; i++)
+		check_label(s.labels.item[i].key);
 	if (s.handshake_ms == 0 || s.target_ms == 0 ||
 	    (s.listen == NULL && problems.n == 0))
 		abort();

@@ -596,6 +596,7 @@ def topology():
     told.told(drawn == checked, "the servers decide as the drawing does", (drawn, checked))
     told.within("the service shows that its application is unreachable", lambda: call_orders() and
                 "Cannot connect to orders at 127.0.0.1:2" in text(), text)
+    has_connection("a caller has its totals", "callers", "shop", "0 connections arrived", "failed")
     audit(b, "the callers")
     go("services/shop")
     told.within("an upstream shows proxyd's failures in plain words", lambda: call_orders() and

@@ -565,6 +565,8 @@ KINDS = {
     "PUT /v1/agent/maintenance": rows(lambda d: ("?enable=" + d.one(["true", "false"]), None)),
     **each(rows(local("service")), "GET /v1/agent/service/, GET /v1/agent/health/service/id/"),
     "GET /v1/agent/health/service/name/": rows(of(SERVICES)),
+    "PUT /v1/disco/sidecar-report": rows(lambda d: (
+        "", {"ID": d.one(d.local("service")), "Service": d.one(SERVICES)})),
     "GET /v1/disco/checks/": rows(local("check")),
     "GET /v1/disco/dns/explain": rows(lambda d: ("?service=" + d.one(SERVICES), None)),
     **each(rows(), """GET /v1/agent/services, GET /v1/agent/checks, GET /v1/agent/members,
@@ -701,5 +703,6 @@ KINDS = {
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,
            Agent.Maintenance, Agent.CheckRuns, Agent.Untold, Agent.Alone, Agent.Stats,
            Agent.EventFire, Agent.EventList, Agent.Authorize, Agent.Token, Agent.Leaf,
-           Agent.Health, Agent.DNSName, Agent.Sidecars, Agent.Origins, Agent.RaftRecover"""),
+           Agent.Health, Agent.DNSName, Agent.Sidecars, Agent.ReportSidecar, Agent.Origins,
+           Agent.RaftRecover"""),
 }

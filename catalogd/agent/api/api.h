@@ -36,6 +36,9 @@ struct agent_api_ops {
 	void	(*alone)(struct agent_alone *, void *arg);
 	/* For Agent.Sidecars.  NULL: there are none. */
 	void	(*sidecars)(struct proxy_status *, void *arg);
+	/* As sidecar_reports_add().  NULL: reports are dropped. */
+	const char *(*report_sidecar)(struct sidecar_status *, size_t bytes,
+		    void *arg);
 	/* As in struct views_ops. */
 	void	*(*call)(const char *method, struct schema *, const void *body,
 		    uint64_t timeout_ms, call_fn *, void *fn_arg, void *route);
