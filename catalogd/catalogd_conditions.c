@@ -154,6 +154,14 @@ check_flapping(const struct catalogd *c, const struct local_check *k)
 	    str_empty(p->change[bad].output) ? "none" : p->change[bad].output);
 }
 
+/* Returns true for a check of the port of a sidecar that Nomad runs. */
+static bool
+probes_nomad_sidecar(const struct local_check *k, const struct local_service *s)
+{
+	return k->kind == CHECK_TCP && service_is_from_nomad(&s->svc) &&
+	    str_equal(s->svc.kind, "connect-proxy");
+}
+
 /* Maintenance and sidecars have their own conditions. */
 static void
 check_health(const struct catalogd *c)
@@ -170,7 +178,8 @@ check_health(const struct catalogd *c)
 		    strstr(id, SERVICE_MAINTENANCE) == id)
 			continue;
 		s = agent_service_find(c->agent, str_or(k->chk.service_id, ""));
-		if (s == NULL || !sidecar_is_for_proxyd(&s->svc))
+		if (s == NULL || (!sidecar_is_for_proxyd(&s->svc) &&
+		    !probes_nomad_sidecar(k, s)))
 			condition_set(CONDITION_CHECK_FAILING, id, "It makes "
 			    "%s critical, with the output: %.200s",
 			    str_or(k->chk.service_name, "this node"),
@@ -298,9 +307,9 @@ check_other_proxies(const struct catalogd *c)
 		    strcmp(str_or(k->chk.status, ""), HEALTH_CRITICAL) != 0)
 			continue;
 		s = agent_service_find(c->agent, str_or(k->chk.service_id, ""));
-		if (s == NULL || !str_equal(s->svc.kind, "connect-proxy"))
+		if (s == NULL)
 			continue;
-		if (service_is_from_nomad(&s->svc))
+		if (probes_nomad_sidecar(k, s))
 			condition_set(CONDITION_NOMAD_SIDECAR_DOWN,
 			    agent_owner_of(&s->svc), "The check of %s fails: %s",
 			    s->svc.id, str_or(k->chk.output, ""));

@@ -35,6 +35,7 @@
 #define PAGE_MESH	"docs/guides/service-mesh.md"
 #define PAGE_METRICS	"docs/reference/metrics.md#collectors"
 #define PAGE_MIGRATION	"docs/guides/migrate-from-consul.md#if-a-standby-waits"
+#define PAGE_NOMAD	"docs/guides/service-mesh-nomad.md"
 #define PAGE_PORTS	"docs/reference/ports.md"
 #define PAGE_QUORUM	"docs/guides/recovery.md"
 #define PAGE_SANDBOX	"docs/guides/install.md#hardened-units-and-old-kernels"
