@@ -251,8 +251,7 @@ catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
 {
 	if (c->dns->acl == NULL)
 		return false;	/* an unknown token, or not known yet */
-	if (kind == VIEW_SERVICE || kind == VIEW_CONNECT ||
-	    kind == VIEW_VIRTUAL)
+	if (view_kind_has_instances(kind) || kind == VIEW_VIRTUAL)
 		return acl_allows(c->dns->acl, ACL_SERVICE, MAY_READ, name);
 	return kind != VIEW_NODE ||
 	    acl_allows(c->dns->acl, ACL_NODE, MAY_READ, name);

@@ -339,6 +339,7 @@ answer_ours(struct answering *a, enum answer_end *end)
 		break;
 	case Q_SERVICE:
 	case Q_CONNECT:
+	case Q_INGRESS:
 	case Q_QUERY:
 		answer_service(a);
 		break;

@@ -111,6 +111,7 @@ answer_ttl(const struct answer_conf *c, const struct view *v,
 		return 0;
 	case VIEW_SERVICE:
 	case VIEW_CONNECT:
+	case VIEW_INGRESS:
 		break;
 	case VIEW_QUERY:
 		if (v->own_ttl_ns >= 0)

@@ -141,9 +141,9 @@ lookup_question(struct answering *a, struct question *q, const struct owner *o)
 {
 	if (q->kind == Q_SERVICE)
 		return lookup_service(a, q, o);
-	if (q->kind == Q_CONNECT)
-		return charge_tags(a, q,
-		    lookup(a, VIEW_CONNECT, q->name, q->name_len));
+	if (q->kind == Q_CONNECT || q->kind == Q_INGRESS)
+		return charge_tags(a, q, lookup(a, q->kind == Q_CONNECT ?
+		    VIEW_CONNECT : VIEW_INGRESS, q->name, q->name_len));
 	if (q->kind == Q_QUERY)
 		return lookup(a, VIEW_QUERY, q->name, q->name_len);
 	if (q->kind == Q_NODE)

@@ -392,8 +392,8 @@ may_read_view(const struct view *v, void *arg)
 	if (acl == NULL || v->raw == NULL ||
 	    view_message_decode(v->raw, v->raw_len, &mv) == -1)
 		return false;
-	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ||
-	    mv.kind == VIEW_CONNECT ? mv.name : mv.service);
+	ok = may_read_service(acl, view_kind_has_instances(mv.kind) ?
+	    mv.name : mv.service);
 	for (i = 0; ok && mv.kind != VIEW_VIRTUAL && i < mv.entries.n; i++) {
 		e = &mv.entries.item[i];
 		ok = acl_allows(acl, ACL_NODE, MAY_READ, e->node) &&

@@ -217,7 +217,7 @@ load_one(const struct msg_view *mv, const uint8_t *raw, size_t len,
 
 	if (str_empty(mv->name) || !str_empty(mv->error) ||
 	    (!mv->exists && mv->kind != VIEW_SERVICE) ||
-	    mv->kind < VIEW_SERVICE || mv->kind > VIEW_VIRTUAL)
+	    mv->kind < VIEW_SERVICE || mv->kind > VIEW_INGRESS)
 		return;
 	name = view_name(mv);
 	v = l->view(mv, l->arg);

@@ -4,6 +4,7 @@
  *	[tag.]name.service[.PORT.port][.dc].domain
  *	_name._tag.service[.dc].domain, _name._tag[.dc].domain (RFC 2782)
  *	name.connect[.dc].domain
+ *	name.ingress[.dc].domain
  *	name.virtual[.dc].domain
  *	name.node[.dc].domain
  *	name.query[.dc].domain
@@ -282,9 +283,21 @@ take_port(struct question *q, struct labels *l)
 }
 
 /*
+ * After a keyword or the protocol of an SRV name, "virtual" and "ingress" are
+ * names of datacenters.
+ */
+static bool
+has_keyword(const struct labels *l)
+{
+	for (size_t i = 1; i < l->n; i++)
+		if (keyword_of(l->at[i]) != NULL || underlined(l, i))
+			return true;
+	return false;
+}
+
+/*
  * Reads "NAME.virtual" and the name above it, in this datacenter only.  Returns
- * false for any other name.  After a keyword or the protocol of an SRV name,
- * "virtual" is the name of a datacenter.
+ * false for any other name.
  */
 static bool
 read_virtual(struct question *q, const struct dns_zone *z,
@@ -294,15 +307,37 @@ read_virtual(struct question *q, const struct dns_zone *z,
 
 	if (n >= 2 && label_same(l->at[n - 1], z->dc))
 		n--;
-	if (n == 0 || !label_is(l->at[--n], "virtual"))
+	if (n == 0 || !label_is(l->at[--n], "virtual") || has_keyword(l))
 		return false;
-	for (size_t i = 1; i < l->n; i++)
-		if (keyword_of(l->at[i]) != NULL || underlined(l, i))
-			return false;
 	if (n == 0)
 		q->kind = Q_ABOVE;
 	else if (join(l, 0, n, 0, q->name, &q->name_len) == 0)
 		q->kind = Q_VIRTUAL;
+	return true;
+}
+
+/*
+ * Reads "NAME.ingress" and the name above it.  Returns false for any other
+ * name.  As in Consul, labels before the name are ignored.
+ */
+static bool
+read_ingress(struct question *q, const struct dns_zone *z,
+    const struct labels *l)
+{
+	size_t	n = l->n;
+
+	if (n >= 2 && !label_is(l->at[n - 1], "ingress"))
+		n--;
+	if (n == 0 || !label_is(l->at[--n], "ingress") || has_keyword(l))
+		return false;
+	if (n == 0) {
+		read_above(q, z, l, 1);
+		return true;
+	}
+	if (join(l, n - 1, n, 0, q->name, &q->name_len) == 0)
+		q->kind = Q_INGRESS;
+	if (n + 1 < l->n && !label_same(l->at[n + 1], z->dc))
+		set_dc(q, l, n + 1);
 	return true;
 }
 
@@ -319,7 +354,7 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 	take_port(q, l);
 	if (ends_in_dc_marker(l))
 		l->n--;
-	if (read_virtual(q, z, l))
+	if (read_virtual(q, z, l) || read_ingress(q, z, l))
 		return;
 	for (i = l->n; i-- > 0; ) {
 		if ((k = keyword_of(l->at[i])) != NULL)

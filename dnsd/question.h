@@ -30,6 +30,7 @@ enum question_kind {
 			   as name says, or without one */
 	Q_SERVICE,	/* name, perhaps tag */
 	Q_CONNECT,	/* name: the service whose proxies are wanted */
+	Q_INGRESS,	/* name: the service whose gateways are wanted */
 	Q_VIRTUAL,	/* name: the service whose virtual address is wanted */
 	Q_NODE,		/* name */
 	Q_QUERY,	/* name: a prepared query's, its id, or for a template */

@@ -101,7 +101,7 @@ refusals_note_empty(const struct acl *acl, const struct answer_conf *conf,
 
 	if (!read_question(&q, conf, query, len) ||
 	    (q.kind != Q_SERVICE && q.kind != Q_CONNECT && q.kind != Q_NODE &&
-	    q.kind != Q_VIRTUAL))
+	    q.kind != Q_VIRTUAL && q.kind != Q_INGRESS))
 		return;
 	make_printable(q.name);
 	if (all_denied && q.kind != Q_NODE)

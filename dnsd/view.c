@@ -319,8 +319,7 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 
 	memset(i, 0, sizeof(*i));
 	i->health = e->health > 2 ? 2 : (uint8_t)e->health;
-	service = b->kind == VIEW_SERVICE || b->kind == VIEW_QUERY ||
-	    b->kind == VIEW_CONNECT;
+	service = view_kind_has_instances(b->kind) || b->kind == VIEW_QUERY;
 	if (service)
 		i->port = clamp16(e->port);
 	i->weight = clamp16(e->weight);

@@ -159,7 +159,7 @@ int
 view_rows_apply(struct view *v, const struct msg_view *m,
     const struct dns_zone *zone, view_row_fn *fn, void *arg)
 {
-	if ((v->kind != VIEW_SERVICE && v->kind != VIEW_CONNECT) ||
+	if (!view_kind_has_instances(v->kind) ||
 	    m->kind != v->kind || !m->exists || v->absent)
 		v->incomplete = true;
 	if (!v->incomplete && v->rows == NULL)

@@ -1,6 +1,6 @@
 """Compares what enters a TLS connection of disco with what leaves it.
 
-usage: exact_bytes.py mesh|transparent|https|outages PEM-FILE PEER...
+usage: exact_bytes.py mesh|gateway|transparent|https|outages PEM-FILE PEER...
 
 exact_bytes.sh sets up the host that this runs on.  SEED selects the data, the
 sizes, and when keys are renewed.  No verdict depends on time: a direction is
@@ -25,6 +25,8 @@ from told import told
 HANGS_S = int(os.environ.get("HANGS_S", "180"))
 SEED = os.environ.get("SEED", "1")
 APPLICATION, SIDECAR, UPSTREAM, NO_INSTANCE, PEER, HTTPS = 5432, 21000, 9191, 9192, 7000, 8501
+if sys.argv[1] == "gateway":
+    UPSTREAM = 9194     # its listener
 # For a transparent sidecar, these are the peer's virtual address and one outside the mesh.
 UPSTREAM_HOST, OUTSIDE = os.environ.get("VIRTUAL", "127.0.0.1"), ("10.0.0.2", 7001)
 # proxyd accepts this much for a side that does not read, and the kernel far less.
@@ -363,6 +365,12 @@ def mesh(peer):
                 connection, peer, version, inbound, side, ending)
 
 
+def gateway(peer):
+    for side, ending in ENDINGS:
+        attempt(f"through a gateway: the {side} {ending.__name__.replace('_', ' ')}",
+                connection, peer, "1.3", False, side, ending)
+
+
 def passed_through(side, ending):
     use(PlainLink(f"{SEED} {side} {ending.__name__}"), side, ending)
 
@@ -446,4 +454,5 @@ def https(peer):
 if __name__ == "__main__":
     PEM = sys.argv[2]
     for name in sys.argv[3:]:
-        {f.__name__: f for f in (mesh, transparent, https, outages)}[sys.argv[1]](PEERS[name])
+        {f.__name__: f for f in (mesh, gateway, transparent, https, outages)}[sys.argv[1]](
+            PEERS[name])

@@ -43,7 +43,17 @@ exact_bytes_transparent() {
 	export VIRTUAL
 }
 
-exact_bytes() { # mesh|transparent|https|outages PEER...
+# Starts an ingress gateway whose listener reaches the peer.
+exact_bytes_gateway() {
+	check "the gateway has an entry" is true api node1 PUT /v1/config '{ "Kind": "ingress-gateway",
+	    "Name": "gate", "Listeners": [ { "Port": 9194, "Services": [ { "Name": "peer" } ] } ] }'
+	check "it waits for a busy peer" is true api node1 PUT /v1/config \
+	    '{ "Kind": "service-resolver", "Name": "peer", "ConnectTimeout": "180s" }'
+	run_on node1 gate.log "$BIN/discoctl" connect envoy -gateway=ingress -register -service gate -address :8888
+	eventually "it listens" listens node1 9194 || finish
+}
+
+exact_bytes() { # mesh|gateway|transparent|https|outages PEER...
 	check "the comparison ends" compare_bytes "$@"
 	said "$T/said"
 }

@@ -263,6 +263,37 @@ ep_catalog_service(struct request *r)
 	ask_service(r, "Catalog.ServiceNodes", service_nodes);
 }
 
+static bool
+show_gateway_service(const struct request *r, void *row)
+{
+	(void)r;
+	(void)row;
+	return true;
+}
+
+static void
+gateway_services(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_list(r, &indexed_gateway_services_schema, body, len,
+	    show_gateway_service);
+}
+
+void
+ep_gateway_services(struct request *r)
+{
+	struct service_request	q = { 0 };
+	struct read_options	o;
+
+	if (!require_name(r, "gateway name") || read_options(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.service_name, r->tail);
+	ask_catalogd(r, "Catalog.GatewayServices", &service_request_schema, &q,
+	    gateway_services);
+	schema_clear(&service_request_schema, &q);
+	read_options_clear(&o);
+}
+
 static void
 node_services(struct request *r, const uint8_t *body, size_t len)
 {

@@ -1,5 +1,5 @@
 /*
- * Endpoints for features that disco does not have: gateways, peering and
+ * Endpoints for features that disco does not have: mesh gateways, peering and
  * federation.  Clients probe them, so the answer is not 404 but that of a
  * Consul server where the feature is off or unused.
  */
@@ -60,45 +60,12 @@ ep_none(struct request *r)
 	ask_empty(r, no_list);
 }
 
-/* Lists the services of a gateway: none. */
-static void
-no_gateways(struct request *r, const uint8_t *body, size_t len)
-{
-	struct jw	*jw;
-
-	meta_headers(r, body, len, true);
-	jw = json_of(r);
-	jw_arr(jw);
-	jw_end_arr(jw);
-	reply_json(r, jw);
-}
-
-static void
-ask_gateway(struct request *r, answered_fn *fn)
-{
-	struct service_request	q = { 0 };
-	struct read_options	o;
-
-	if (!require_name(r, "gateway name") || read_options(r, &o) == -1)
-		return;
-	FILL_OPTIONS(&q, &o);
-	str_set(&q.service_name, r->tail);
-	ask_catalogd(r, "Catalog.GatewayServices", &service_request_schema, &q,
-	    fn);
-	schema_clear(&service_request_schema, &q);
-	read_options_clear(&o);
-}
-
-void
-ep_gateway_services(struct request *r)
-{
-	ask_gateway(r, no_gateways);
-}
-
+/* Only Consul's web UI uses this summary. */
 void
 ep_ui_gateway_services(struct request *r)
 {
-	ask_gateway(r, no_list);
+	if (require_name(r, "gateway name"))
+		ask_empty(r, no_list);
 }
 
 /* Lists mesh gateways, as a map by datacenter: none. */

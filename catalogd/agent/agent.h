@@ -248,6 +248,7 @@ struct agent {
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
 	bool			 exposes_checks, exposed_stale;	/* See exposed.h. */
+	bool			 had_gateway;	/* since it was started */
 	struct ports		*ports;		/* see agent_ports.h */
 	struct reserved_ids	*reserved_ids;
 	const struct acl	*registrar;	/* while the API registers */

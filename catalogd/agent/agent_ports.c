@@ -6,7 +6,9 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/exposed.h"
+#include "catalogd/agent/gateway.h"
 #include "catalogd/agent/probe.h"
+#include "common/proxy/gateway.h"
 
 static bool
 resolve(const char *secret, const struct acl **acl, void *arg)
@@ -51,12 +53,16 @@ agent_ports_update(struct agent *a, const struct local_service *s)
 		.portless = s->source == AGENT_FILE ? s->portless : NULL,
 		.trusted = s->source != AGENT_REMOTE
 	};
+	void				*listeners;
 
+	a->had_gateway |= service_is_gateway(&s->svc);
 	agent_exposed_view(s, &view);
+	listeners = agent_gateway_view(s, NULL, &view);
 	if (s->deleted || agent_service_withheld(s))
 		ports_remove(a->ports, r.id, false, s->deleted);
 	else
 		ports_set(a->ports, &r);
+	free(listeners);
 	free(view.proxy.expose.paths.p);
 	agent_exposed_changed(a, s);
 }

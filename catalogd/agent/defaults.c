@@ -7,15 +7,19 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/defaults.h"
 #include "catalogd/agent/exposed.h"
+#include "catalogd/agent/gateway.h"
 #include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
 #include "common/model/weight.h"
+#include "common/proxy/gateway.h"
 
 bool
-agent_defaults_apply_to(const struct node_service *service)
+agent_defaults_apply_to(const struct agent *a,
+    const struct node_service *service)
 {
-	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
-	    !str_empty(service->proxy.destination_service_id);
+	return service_is_gateway(service) || (a->cat.central_config &&
+	    str_equal(service->kind, "connect-proxy") &&
+	    !str_empty(service->proxy.destination_service_id));
 }
 
 /* A small response is covered by the weight of its service. */
@@ -56,7 +60,8 @@ merge(struct agent *a, const struct local_service *s,
 		before += weight_of_response(&s->defaults->central);
 	schema_clear(&proxy_config_schema, &svc->proxy);
 	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
-	proxy_merge(&svc->proxy, &d->central);
+	if (a->cat.central_config)
+		proxy_merge(&svc->proxy, &d->central);
 	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
 	if (!fits)
 		agent_log(a, s->owner, true, "service %s: central defaults are "
@@ -79,9 +84,9 @@ agent_defaults_keep(struct agent *a, struct local_service *s,
 
 	if (d == NULL)
 		return;
-	if (s->deleted || !agent_defaults_apply_to(svc) ||
-	    strcmp(str_or(d->own.destination_service_name, ""),
-	    str_or(svc->proxy.destination_service_name, "")) != 0) {
+	if (s->deleted || !agent_defaults_apply_to(a, svc) ||
+	    !str_equal(s->svc.kind, svc->kind) ||
+	    strcmp(agent_owner_of(&s->svc), agent_owner_of(svc)) != 0) {
 		agent_defaults_free(a, s);
 		return;
 	}
@@ -89,6 +94,15 @@ agent_defaults_keep(struct agent *a, struct local_service *s,
 	schema_copy(&proxy_config_schema, &d->own, &svc->proxy);
 	if (!merge(a, s, d, svc))
 		agent_defaults_free(a, s);
+}
+
+static bool
+has_same_listeners(const struct local_service *s,
+    const struct defaults_response *response)
+{
+	return response->ingress == NULL || (!agent_gateway_is_pending(s) &&
+	    schema_equal(&ingress_ports_schema, s->defaults->central.ingress,
+	    response->ingress));
 }
 
 bool
@@ -99,6 +113,7 @@ agent_defaults_set(struct agent *a, struct local_service *s,
 	struct node_service	 merged;
 	struct owner_name	 o;
 	const bool		 was_inactive = agent_exposed_is_inactive(s);
+	const bool		 unchanged = has_same_listeners(s, response);
 
 	schema_copy(&proxy_config_schema, &d.own,
 	    s->defaults != NULL ? &s->defaults->own : &s->svc.proxy);
@@ -114,7 +129,7 @@ agent_defaults_set(struct agent *a, struct local_service *s,
 	*s->defaults = d;
 	limit_add(a->service_limit, agent_account(&o, s->owner), NULL,
 	    weight_of_response(response));
-	if (was_inactive == agent_exposed_is_inactive(s) &&
+	if (unchanged && was_inactive == agent_exposed_is_inactive(s) &&
 	    schema_equal(&node_service_schema, &merged, &s->svc))
 		schema_clear(&node_service_schema, &merged);
 	else {

@@ -8,8 +8,11 @@
 
 #include "catalogd/agent/agent.h"
 
-/* As in Consul, only the proxy of one particular instance gets defaults. */
-bool agent_defaults_apply_to(const struct node_service *);
+/*
+ * As in Consul, only a gateway and the proxy of one particular instance get
+ * defaults.  Without central configuration, a gateway uses only its listeners.
+ */
+bool agent_defaults_apply_to(const struct agent *, const struct node_service *);
 /* Takes the response.  Returns false if the quota has no room for it. */
 bool agent_defaults_set(struct agent *, struct local_service *,
     const struct defaults_response *);

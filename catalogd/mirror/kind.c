@@ -21,7 +21,9 @@ static const struct kind kinds[] = {
 	[LIST_CHECKS] = { "checks", "Health.ChecksInState", "HealthChecks",
 	    &checks_request_schema, &health_check_schema, TOPIC_CHECKS },
 	[LIST_NODES] = { "nodes", "Catalog.ListNodes", "Nodes",
-	    &dc_request_schema, &node_schema, TOPIC_NODES }
+	    &dc_request_schema, &node_schema, TOPIC_NODES },
+	[LIST_INGRESS] = { "gateways of", "Health.ServiceNodes", "Nodes",
+	    &service_request_schema, &check_service_node_schema, 0 }
 };
 
 const struct kind *
@@ -33,7 +35,7 @@ kind_get(enum list_kind kind)
 bool
 kind_has_instances(enum list_kind kind)
 {
-	return kind == LIST_SERVICE || kind == LIST_MESH;
+	return kinds[kind].row == &check_service_node_schema;
 }
 
 static void
@@ -97,7 +99,8 @@ kind_request(const struct list_query *q, const struct kind_options *o,
 	if (kind_has_instances(q->kind)) {
 		req->service = (struct service_request){ COMMON_FIELDS(q, o),
 		    .service_name = BORROW(q->name),
-		    .connect = q->kind == LIST_MESH };
+		    .connect = q->kind == LIST_MESH,
+		    .ingress = q->kind == LIST_INGRESS };
 		if (o->instances != NULL)
 			borrow_conditions(&req->service, o->instances);
 	} else if (q->kind == LIST_CHECKS) {
@@ -182,6 +185,8 @@ kind_topic_key(const struct list_query *q)
 	};
 	const char	*name = str_or(q->name, "");
 
+	if (q->kind == LIST_INGRESS)
+		return NULL;
 	if (q->external)
 		return SUBSCRIBE_EXTERNAL;
 	if (q->kind != LIST_CHECKS)

@@ -27,7 +27,8 @@ enum list_kind {
 	LIST_MESH,	/* the same: those that accept mesh traffic for it */
 	LIST_KEYS,	/* struct dir_entry: the keys under a prefix */
 	LIST_CHECKS,	/* struct health_check: those in a state, or "any" */
-	LIST_NODES	/* struct node */
+	LIST_NODES,	/* struct node */
+	LIST_INGRESS	/* as LIST_SERVICE: its ingress gateways; no stream */
 };
 
 struct list_query {

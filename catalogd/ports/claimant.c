@@ -10,6 +10,7 @@
 #include "common/model/cidr.h"
 #include "common/model/service_ports.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/gateway.h"
 
 struct claimant *
 claimant_new(const char *id, bool of_check, const char *owner)
@@ -291,6 +292,8 @@ add_service(const struct ports_env *env, struct claimant *c,
 
 	if (sidecar_is_outside_nomad(svc))
 		add_sidecar(env, c, svc, true);
+	else if (service_is_gateway(svc) && !service_is_from_nomad(svc))
+		add_sidecar(env, c, svc, false);
 	add_registered(env, c, svc, host, svc->port);
 	before = c->claims.n;
 	/* A stored registration can have more than the API allows. */

@@ -203,6 +203,27 @@ ports_restrict(const struct ports *all, struct sidecar *settings,
 	restrict_exposed(c, &settings->exposed, problems);
 }
 
+/* ---- for gateways ---- */
+
+const char *
+ports_gateway_refusal(struct ports *all, const char *id, const char *address)
+{
+	const struct mesh_port	 key = {
+		.address = (char *)(uintptr_t)address, .role = PORT_UPSTREAM
+	};
+	const struct claim	*claim;
+
+	ports_decide(all);
+	claim = claimant_find(ports_find(all, id, false), &key);
+	if (claim == NULL || !claim->lost)
+		return NULL;
+	if (claim_is_forbidden(claim))
+		return claim->agents_own ? AGENTS_OWN :
+		    "its token needs agent:write for that address";
+	return conflict_matters(claim->use.winner, &claim->use) ?
+	    "the address belongs to another service" : NULL;
+}
+
 /* ---- for checkd ---- */
 
 /* checkd gets a public port only to learn whether proxyd has opened it. */

@@ -84,6 +84,12 @@ void ports_restrict(const struct ports *, struct sidecar *,
  */
 const char *ports_metrics_fault(const struct ports *, const char *service,
     const char *address);
+/*
+ * Returns NULL if a gateway may listen on the address, or a static reason.  The
+ * rules are those by which the API admits an upstream of another program.
+ */
+const char *ports_gateway_refusal(struct ports *, const char *id,
+    const char *address);
 /* Fills in what checkd must guard.  The caller clears the list. */
 void ports_list(const struct ports *, struct mesh_ports *);
 /* Sets the members that exempt a check from the rules. */

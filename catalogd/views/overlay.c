@@ -60,7 +60,7 @@ follow_member(enum view_kind kind, struct view_entry *e,
 		break;
 	}
 	/* Addresses of nodes are told, whether they live or not. */
-	if (kind == VIEW_SERVICE || kind == VIEW_CONNECT) {
+	if (view_kind_has_instances(kind)) {
 		e->health = VIEW_CRITICAL;
 		e->weight = 0;
 	}

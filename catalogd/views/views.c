@@ -187,6 +187,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	switch (kind) {
 	case VIEW_SERVICE:
 	case VIEW_CONNECT:
+	case VIEW_INGRESS:
 		v->instances = instances_new(vs, v);
 		break;
 	case VIEW_NODE:

@@ -227,7 +227,7 @@ view_row(const struct check_service_node *n, enum view_kind kind,
 	if (with_meta)
 		map_put(&e->service_meta, &n->service.meta);
 	/* Reading a proxy takes permission for its own name as well. */
-	if (kind == VIEW_CONNECT)
+	if (kind == VIEW_CONNECT || kind == VIEW_INGRESS)
 		str_set(&e->service, n->service.service);
 }
 

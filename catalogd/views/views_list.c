@@ -362,7 +362,8 @@ follow(struct instances *s)
 	};
 	const struct view		*v = s->view;
 	struct list_query		query = {
-		.kind = v->kind == VIEW_CONNECT ? LIST_MESH : LIST_SERVICE,
+		.kind = v->kind == VIEW_CONNECT ? LIST_MESH :
+		    v->kind == VIEW_INGRESS ? LIST_INGRESS : LIST_SERVICE,
 		.name = v->name, .datacenter = str_or(v->dc, "")
 	};
 

@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
+#include "common/entries/ingress.h"
 #include "common/entries/intention.h"
 #include "common/schema/walk.h"
 
@@ -47,7 +48,7 @@ const struct config_kind config_kinds[] = {
 	{ KIND_ROUTER, &router_schema, GUARD_SERVICE, true, false },
 	{ KIND_SPLITTER, &splitter_schema, GUARD_SERVICE, true, false },
 	{ KIND_RESOLVER, &resolver_schema, GUARD_SERVICE, true, true },
-	{ KIND_INGRESS, &ingress_schema, GUARD_GATEWAY, true, false },
+	{ KIND_INGRESS, &ingress_schema, GUARD_GATEWAY, true, true },
 	{ KIND_TERMINATING, &terminating_schema, GUARD_GATEWAY, true, false },
 	{ KIND_INTENTIONS, &intentions_schema, GUARD_INTENTIONS, false, true },
 	{ KIND_MESH, &mesh_schema, GUARD_GLOBAL, false, false },
@@ -115,6 +116,7 @@ bool
 config_limits_ignored(const struct config_entry *e)
 {
 	return is_permissive(e) || e->max_inbound != 0 ||
+	    ingress_has_limits(e) ||
 	    !value_empty(K_ANY, NULL, &e->extensions) ||
 	    !value_empty(K_ANY, NULL, &e->rate_limits);
 }
@@ -159,6 +161,8 @@ config_entry_warning(const struct config_entry *e)
 	const struct config_kind	*k = config_kind(e->kind);
 	char				*text = NULL;
 
+	if (config_is(e, KIND_INGRESS))
+		return ingress_warning(e);
 	if (sets_only_mesh_destinations(e))
 		return NULL;
 	if (e->mesh_proxy.mesh_only)

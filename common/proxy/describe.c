@@ -15,6 +15,7 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/envoy_settings.h"
 #include "common/proxy/gate_rules.h"
+#include "common/proxy/gateway.h"
 #include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
 #include "common/types/limits.h"
@@ -27,10 +28,8 @@
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define PROTOCOL_MAX	16
 #define TIMEOUT_MAX_MS	(3600 * 1000)
-#define UPSTREAMS_MAX	256	/* each takes a descriptor and a list */
 
-/* Returns "ADDRESS:PORT", which the caller frees, or NULL if it is not valid. */
-static char *
+char *
 literal_address(const char *host, int64_t port)
 {
 	struct sockaddr_storage	 address;
@@ -67,8 +66,8 @@ timeout_of(const struct json *object, const char *key, int64_t fallback)
 	return (uint64_t)(ms < TIMEOUT_MAX_MS ? ms : TIMEOUT_MAX_MS);
 }
 
-static bool
-flag_of(const struct json *object, const char *key)
+bool
+sidecar_config_flag(const struct json *object, const char *key)
 {
 	const struct json *value = json_get(object, key);
 
@@ -143,7 +142,7 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 		    "datacenter is too long");
 		return;
 	}
-	if (sidecar->upstreams.n >= UPSTREAMS_MAX) {
+	if (sidecar->upstreams.n >= SIDECAR_UPSTREAMS_MAX) {
 		add_problem(problems, "the upstream", name, "the sidecar has "
 		    "too many upstreams");
 		return;
@@ -168,7 +167,7 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	upstream->connect_ms = timeout_of(config, "connect_timeout_ms",
 	    SIDECAR_UPSTREAM_MS);
 	upstream->own_timeout = number_of(config, "connect_timeout_ms", 0) > 0;
-	upstream->prefer_local = flag_of(config, "prefer_local");
+	upstream->prefer_local = sidecar_config_flag(config, "prefer_local");
 }
 
 /* The kernel sends a connection for a wildcard to the loopback address. */
@@ -316,6 +315,56 @@ describe_exposed(const struct expose *expose, struct sidecar *sidecar,
 	json_free(list);
 }
 
+static void
+add_gateway_listener(const struct json *given, struct sidecar *sidecar,
+    struct strs *problems)
+{
+	const char	*host = json_text(given, "LocalBindAddress");
+	const char	*why = json_text(given, GATEWAY_REFUSAL);
+
+	if (*why == '\0')
+		add_upstream(given, sidecar, problems);
+	else
+		xasprintf(VEC_ADD(problems), "the listener on port %lld%s%.64s "
+		    "is not served, because %.200s",
+		    (long long)number_of(given, "LocalBindPort", 0),
+		    *host != '\0' ? " of " : "", host, why);
+}
+
+/* A gateway calls in its own name, and accepts no callers from the mesh. */
+static void
+describe_gateway(const struct node_service *service, struct sidecar *sidecar,
+    struct strs *problems)
+{
+	struct json		*list = any_to_tree(&service->proxy.upstreams);
+	const struct json	*listener = list != NULL ? list->child : NULL;
+
+	str_set(&sidecar->service, str_or(service->service, ""));
+	if (listener == NULL)
+		add_problem(problems, "the gateway", sidecar->service, "it has "
+		    "no listeners; it needs an ingress-gateway entry of that "
+		    "name, and an agent of disco 0.8 or later");
+	for (; listener != NULL; listener = listener->next)
+		add_gateway_listener(listener, sidecar, problems);
+	json_free(list);
+}
+
+static void
+describe_proxy(const struct node_service *service, const struct json *config,
+    const char *any_address, struct sidecar *sidecar, struct strs *problems)
+{
+	struct json		*list = any_to_tree(&service->proxy.upstreams);
+	const struct json	*upstream;
+
+	describe_inbound(service, config, any_address, sidecar, problems);
+	for (upstream = list != NULL ? list->child : NULL; upstream != NULL;
+	    upstream = upstream->next)
+		if (!service_is_transparent(service) || has_listener(upstream))
+			add_upstream(upstream, sidecar, problems);
+	describe_exposed(&service->proxy.expose, sidecar, problems);
+	json_free(list);
+}
+
 bool
 service_is_from_nomad(const struct node_service *service)
 {
@@ -339,7 +388,7 @@ sidecar_is_for_proxyd(const struct node_service *service)
 	if (!sidecar_is_outside_nomad(service))
 		return false;
 	config = any_to_tree(&service->proxy.config);
-	external = flag_of(config, "external");
+	external = sidecar_config_flag(config, "external");
 	json_free(config);
 	return !external;
 }
@@ -354,9 +403,7 @@ void
 sidecar_describe(const struct node_service *service, const char *any_address,
     struct sidecar *sidecar, struct strs *problems)
 {
-	struct json		*config = any_to_tree(&service->proxy.config);
-	struct json		*list = any_to_tree(&service->proxy.upstreams);
-	const struct json	*upstream;
+	struct json *config = any_to_tree(&service->proxy.config);
 
 	memset(sidecar, 0, sizeof(*sidecar));
 	str_set(&sidecar->id, service->id);
@@ -371,14 +418,11 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	if (*json_text(config, "protocol") != '\0')
 		sidecar->protocol = xstrndup(json_text(config, "protocol"),
 		    PROTOCOL_MAX);
-	describe_inbound(service, config, any_address, sidecar, problems);
-	for (upstream = list != NULL ? list->child : NULL; upstream != NULL;
-	    upstream = upstream->next)
-		if (!service_is_transparent(service) || has_listener(upstream))
-			add_upstream(upstream, sidecar, problems);
-	describe_exposed(&service->proxy.expose, sidecar, problems);
+	if (service_is_gateway(service))
+		describe_gateway(service, sidecar, problems);
+	else
+		describe_proxy(service, config, any_address, sidecar, problems);
 	json_free(config);
-	json_free(list);
 }
 
 void

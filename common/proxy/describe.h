@@ -15,6 +15,14 @@
 #define SIDECAR_IDLE_MS		600000
 #define SIDECAR_OUTBOUND_PORT	15001
 #define SIDECAR_EXPOSED_MAX	256
+#define SIDECAR_UPSTREAMS_MAX	256	/* each takes a descriptor and a list */
+
+struct json;
+
+/* Returns "ADDRESS:PORT", which the caller frees, or NULL if it is invalid. */
+char *literal_address(const char *host, int64_t port);
+/* Returns true if a Config has that key set to true, or to "true". */
+bool sidecar_config_flag(const struct json *config, const char *key);
 
 /* Returns true if the service has an ID of the form that Nomad uses. */
 bool service_is_from_nomad(const struct node_service *);
@@ -33,7 +41,8 @@ const char *sidecar_any_address(const char *advertised);
  * Fills in the settings of a sidecar from the registration of a proxy; the
  * caller clears it.  The sidecar listens on any_address unless the registration
  * has an address.  A part that cannot be served is left out, and a sentence
- * about it is added to problems.
+ * about it is added to problems.  An ingress gateway has only upstreams; see
+ * gateway.h.
  */
 void sidecar_describe(const struct node_service *, const char *any_address,
     struct sidecar *, struct strs *problems);

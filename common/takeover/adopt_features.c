@@ -12,6 +12,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
+#include "common/entries/ingress.h"
 #include "common/model/external.h"
 #include "common/model/vault_options.h"
 #include "common/query/scope.h"
@@ -44,6 +45,12 @@ static const char sidecar_advice[] =
 "- For Nomad's sidecars, see docs/guides/service-mesh-nomad.md.\n"
 "Set connect.enabled on disco's servers. When no Envoy is left, use -force.\n";
 
+static const char ingress_advice[] =
+"Once all servers and its host run disco, start each ingress gateway again\n"
+"with the same \"consul connect envoy\" command. Until then, replace Envoy with\n"
+"\"discoctl connect proxy -service GATEWAY -upstream NAME:ADDRESS:PORT\",\n"
+"which works with Consul too. When no Envoy is left, use -force.\n";
+
 #define CANNOT_RESTORE "Consul refuses the whole snapshot."
 
 const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
@@ -55,10 +62,14 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Namespaces", "Their data is stored but not served.",
 	    { "namespace" }, NULL, NULL },
 	{ "Gateways", "They get no configuration.",
-	    { "service:mesh-gateway", "service:ingress-gateway",
-	    "service:terminating-gateway", "service:api-gateway",
-	    "entry:ingress-gateway", "entry:terminating-gateway",
+	    { "service:mesh-gateway", "service:terminating-gateway",
+	    "service:api-gateway", "entry:terminating-gateway",
 	    "entry:api-gateway", "entry:bound-api-gateway" }, NULL, NULL },
+	{ "Ingress gateways, if Envoy runs them",
+	    "Envoy gets no configuration.", { "service:ingress-gateway" },
+	    ingress_advice, NULL },
+	{ "Ingress listeners with TLS or HTTP routing", "They stay closed.",
+	    { "ingress listener" }, NULL, NULL },
 	{ "HTTP routing", "Routes and splits have no effect.",
 	    { "entry:service-router", "entry:service-splitter",
 	    "entry:http-route", "entry:tcp-route" }, NULL, NULL },
@@ -204,6 +215,9 @@ count_entry(struct tally *t, const struct config_entry *e)
 		http = http || e->sources.item[i].permissions.n > 0;
 	if (http)
 		(void)count_sign(t, "HTTP intention", NULL);
+	for (size_t i = 0; i < e->listeners.n; i++)
+		if (ingress_refusal(e, &e->listeners.item[i]) != NULL)
+			(void)count_sign(t, "ingress listener", NULL);
 	if (config_limits_ignored(e))
 		(void)count_sign(t, "Envoy setting", NULL);
 	if (!count_sign(t, "entry:", e->kind) && !kind->applied)

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADOPT_FEATURES 31
+#define ADOPT_FEATURES 33
 
 struct adopt_feature {
 	const char	*name;

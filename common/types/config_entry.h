@@ -202,6 +202,16 @@ SCHEMA_DECLARE(entry_ingress, ENTRY_INGRESS)
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_listener, ENTRY_LISTENER)
 
+/* What a gateway does on a port.  Refusal says why it does not listen there. */
+#define INGRESS_PORT(F, T)						\
+	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , refusal, "Refusal", S_OPT, NULL)
+SCHEMA_DECLARE(ingress_port, INGRESS_PORT)
+#define INGRESS_PORTS(F, T)						\
+	F(T, LIST, ingress_port, ports, "Ports", 0, NULL)
+SCHEMA_DECLARE(ingress_ports, INGRESS_PORTS)
+
 #define ENTRY_LINKED(F, T)						\
 	F(T, STR, , name, "Name", S_OMIT, NULL)				\
 	F(T, STR, , ca_file, "CAFile", S_OMIT, NULL)			\
@@ -411,6 +421,8 @@ SCHEMA_DECLARE(resolve_name, RESOLVE_NAME)
 	F(T, STRS, , upstreams, "Upstreams", 0, NULL)			\
 	F(T, LIST, resolve_id, ids, "UpstreamIDs", 0, NULL)		\
 	F(T, LIST, resolve_name, names, "UpstreamServiceNames", S_OPT, NULL) \
+	/* Name is an ingress gateway, whose listeners are wanted. */	\
+	F(T, BOOL, , ingress, "DiscoIngress", S_OPT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(resolve_query, RESOLVE_QUERY)
 

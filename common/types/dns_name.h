@@ -18,6 +18,7 @@ SCHEMA_DECLARE(dns_name_request, DNS_NAME_REQUEST)
 
 #define DNS_KIND_SERVICE	"service"
 #define DNS_KIND_CONNECT	"connect"
+#define DNS_KIND_INGRESS	"ingress"
 #define DNS_KIND_VIRTUAL	"virtual"
 #define DNS_KIND_NODE		"node"
 #define DNS_KIND_QUERY		"query"

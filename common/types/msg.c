@@ -40,3 +40,10 @@ SCHEMA_DEFINE(msg_exited, MSG_EXITED)
 SCHEMA_DEFINE(view_entry, VIEW_ENTRY)
 SCHEMA_DEFINE(msg_view, MSG_VIEW)
 SCHEMA_DEFINE(msg_resolved, MSG_RESOLVED)
+
+bool
+view_kind_has_instances(enum view_kind kind)
+{
+	return kind == VIEW_SERVICE || kind == VIEW_CONNECT ||
+	    kind == VIEW_INGRESS;
+}

@@ -397,9 +397,12 @@ enum view_kind {
 	VIEW_SERVICE = 1, VIEW_NODE, VIEW_REVERSE, VIEW_QUERY,
 	VIEW_CONNECT,	/* the proxies and native instances of a service */
 	VIEW_VIRTUAL,	/* one entry, which has only the virtual address */
+	VIEW_INGRESS,	/* the ingress gateways that list a service */
 	VIEW_COORDS,	/* the address and coordinate of every node */
 	VIEW_OUTSIDE	/* dnsd's own: a recursor's answer; never asked for */
 };
+/* Returns true if the name is a service, and the entries are instances. */
+bool view_kind_has_instances(enum view_kind);
 /*
  * A VIEW is the whole of one name: each instance with what an answer needs.
  * service: all instances, healthy or not; node: one entry without service;

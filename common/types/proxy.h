@@ -74,6 +74,7 @@ SCHEMA_DECLARE(defaults_upstream, DEFAULTS_UPSTREAM)
 	F(T, STRUCT, mesh_gateway, mesh_gateway, "MeshGateway", 0, NULL) \
 	F(T, STRUCT, expose, expose, "Expose", 0, NULL)			\
 	F(T, BOOL, , expose_active, "DiscoExposeActive", S_OPT, NULL)	\
+	F(T, PTR, ingress_ports, ingress, "DiscoIngress", S_OPT, NULL)	\
 	F(T, STR, , mode, "Mode", 0, NULL)				\
 	F(T, STRUCT, transparent_proxy, transparent, "TransparentProxy", \
 	    S_OPT, NULL)						\

@@ -465,6 +465,23 @@ SCHEMA_DECLARE(service_name, SERVICE_NAME)
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_service_list, INDEXED_SERVICE_LIST)
 
+/* A service on one listener of a gateway. */
+#define GATEWAY_SERVICE(F, T)						\
+	F(T, STRUCT, service_name, gateway, "Gateway", 0, NULL)		\
+	F(T, STRUCT, service_name, service, "Service", 0, NULL)		\
+	F(T, STR, , kind, "GatewayKind", 0, NULL)			\
+	F(T, INT, , port, "Port", S_OMIT, NULL)				\
+	F(T, STR, , protocol, "Protocol", S_OMIT, NULL)			\
+	F(T, STRS, , hosts, "Hosts", S_OMIT, NULL)			\
+	F(T, BOOL, , from_wildcard, "FromWildcard", S_OMIT, NULL)	\
+	F(T, UINT, , create_index, "CreateIndex", 0, NULL)		\
+	F(T, UINT, , modify_index, "ModifyIndex", 0, NULL)
+SCHEMA_DECLARE(gateway_service, GATEWAY_SERVICE)
+#define INDEXED_GATEWAY_SERVICES(F, T)					\
+	F(T, LIST, gateway_service, services, "Services", S_EMPTY, NULL) \
+	QUERY_META(F, T)
+SCHEMA_DECLARE(indexed_gateway_services, INDEXED_GATEWAY_SERVICES)
+
 #define INDEXED_SERVICE_NODES(F, T)					\
 	F(T, LIST, service_node, service_nodes, "ServiceNodes", S_EMPTY, NULL) \
 	QUERY_META(F, T)

@@ -210,7 +210,7 @@ start(struct ctl *c, const struct proxy_options *o, struct node_service *s)
 	else if (!str_empty(o->service)) {
 		if (describe(o, c->target.datacenter, s))
 			proxy_run(c, s, o->to_register ? PROXY_TO_REGISTER :
-			    PROXY_FROM_OPTIONS);
+			    PROXY_FROM_OPTIONS, NULL);
 	} else if (o->upstreams.n > 0 || !str_empty(o->listen) ||
 	    o->to_register || !str_empty(c->target.datacenter))
 		fprintf(stderr, "-upstream, -listen, -register and -datacenter "
@@ -219,7 +219,7 @@ start(struct ctl *c, const struct proxy_options *o, struct node_service *s)
 		str_set(&s->id, o->proxy_id);
 		if (!str_empty(s->id) ||
 		    proxy_find_sidecar(c, o->sidecar_for, &s->id))
-			proxy_run(c, s, PROXY_FROM_AGENT);
+			proxy_run(c, s, PROXY_FROM_AGENT, NULL);
 	}
 }
 

@@ -13,15 +13,15 @@
 #include "common/base/util.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/cmd.h"
+#include "discoctl/proxy/gateway.h"
 #include "discoctl/proxy/run.h"
 
 #define IGNORED		"Accepted without effect."
-#define REFUSED		"Refused, because disco has no gateways."
 #define NO_PROBE	"Accepted, but disco's proxy has no readiness probe."
 #define DEFAULT_AGENT	"127.0.0.1:8502"
 /* The file's only member.  Envoy rejects it, and names it in the error. */
 #define BOOTSTRAP_KEY	"for_disco_proxy_not_envoy"
-#define BOOTSTRAP_MAX	(64 << 10)	/* bytes; it has three short strings */
+#define BOOTSTRAP_MAX	(64 << 10)	/* bytes; it has a few short strings */
 /* Nomad names its socket relative to the root of a container. */
 #define ALLOC_PREFIX	"unix://alloc/"
 
@@ -145,7 +145,8 @@ bootstrap_token(const struct target *t)
 }
 
 static int
-print_bootstrap(const struct target *t, const char *proxy_id, const char *agent)
+print_bootstrap(const struct target *t, const char *proxy_id, const char *agent,
+    const char *ready)
 {
 	char		*token = bootstrap_token(t);
 	struct jw	*jw;
@@ -164,6 +165,10 @@ print_bootstrap(const struct target *t, const char *proxy_id, const char *agent)
 	jw_str(jw, agent);
 	jw_key(jw, "token");
 	jw_str(jw, token);
+	if (ready != NULL) {
+		jw_key(jw, "ready");
+		jw_str(jw, ready);
+	}
 	jw_end_obj(jw);
 	jw_end_obj(jw);
 	text = jw_text(jw, &len);
@@ -224,13 +229,13 @@ cmd_connect_sidecar(struct ctl *c, int argc, char **argv)
 	str_set(&service.id, json_text(settings, "proxy_id"));
 	start_log(o.level);
 	warn_if_unreachable(c);
-	proxy_run(c, &service, PROXY_IN_IMAGE);
+	proxy_run(c, &service, PROXY_IN_IMAGE, json_text(settings, "ready"));
 }
 
 /* argv has Envoy's options.  Returns only if the proxy does not start. */
 static int
 run_instead_of_envoy(struct ctl *c, const struct node_service *service,
-    int argc, char **argv)
+    const char *ready, int argc, char **argv)
 {
 	struct command		 command = *c->cmd;
 	struct ctl		 envoy = { .prog = c->prog, .cmd = &command };
@@ -250,44 +255,104 @@ run_instead_of_envoy(struct ctl *c, const struct node_service *service,
 		return 1;
 	}
 	start_log(o.level);
-	proxy_run(c, service, PROXY_FOR_ENVOY);
+	proxy_run(c, service, PROXY_FOR_ENVOY, ready);
+}
+
+struct command_options {
+	struct gateway_options	 gateway;
+	const char		*proxy_id, *sidecar_for, *agent;
+	const char		*partition, *ready;
+	bool			 bootstrap;
+};
+
+/* The caller frees both results.  Returns false after printing an error. */
+static bool
+find_proxy(struct ctl *c, const struct command_options *o, char **id,
+    char **ready)
+{
+	str_set(id, o->proxy_id);
+	if (!str_empty(o->gateway.kind) || o->gateway.mesh ||
+	    o->gateway.to_register)
+		return gateway_set_up(c, &o->gateway, id, ready);
+	return !str_empty(*id) || str_empty(o->sidecar_for) ||
+	    proxy_find_sidecar(c, o->sidecar_for, id);
+}
+
+/* argv has Envoy's options.  Returns the exit status. */
+static int
+start(struct ctl *c, const struct command_options *o, int argc, char **argv)
+{
+	struct node_service	 service = { 0 };
+	char			*ready = NULL;
+	int			 status;
+
+	if (strcmp(str_or(o->partition, "default"), "default") != 0) {
+		fprintf(stderr, "Cannot use the partition \"%s\": disco has "
+		    "only \"default\".\n", o->partition);
+		return 1;
+	}
+	if (!str_empty(o->ready))
+		fprintf(stderr, "Warning: disco's proxy has no readiness "
+		    "probe. Check the sidecar's port instead.\n");
+	if (!find_proxy(c, o, &service.id, &ready))
+		status = 1;
+	else if (o->bootstrap)
+		status = print_bootstrap(&c->target, service.id,
+		    str_or(o->agent, DEFAULT_AGENT), ready);
+	else
+		status = run_instead_of_envoy(c, &service, ready, argc, argv);
+	free(service.id);
+	free(ready);
+	return status;
 }
 
 int
 cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 {
-	const char		*gateway = NULL, *unused = NULL, *agent = NULL;
-	const char		*proxy_id = NULL, *sidecar_for = NULL;
-	const char		*partition = NULL, *ready = NULL;
-	bool			 bootstrap = false, unused_flag = false;
-	bool			 mesh_gateway = false, registers = false;
+	struct command_options	 o = { 0 };
+	const char		*unused = NULL;
+	bool			 unused_flag = false;
 	const struct opt	 opts[] = {
-		{ "sidecar-for", OPT_STR, &sidecar_for, "<id>",
+		{ "sidecar-for", OPT_STR, &o.sidecar_for, "<id>",
 		  "Serve the sidecar of the service with this ID.",
 		  "CONNECT_SIDECAR_FOR" },
-		{ "proxy-id", OPT_STR, &proxy_id, "<id>",
+		{ "proxy-id", OPT_STR, &o.proxy_id, "<id>",
 		  "Serve the registered proxy with this ID.",
 		  "CONNECT_PROXY_ID" },
-		{ "bootstrap", OPT_FLAG, &bootstrap, NULL,
+		{ "bootstrap", OPT_FLAG, &o.bootstrap, NULL,
 		  "Print the file for \"connect sidecar\", and exit.", NULL },
-		{ "grpc-addr", OPT_STR, &agent, "<address>",
+		{ "grpc-addr", OPT_STR, &o.agent, "<address>",
 		  "Address of the agent in that file. Default: "
 		  DEFAULT_AGENT ".", "CONSUL_GRPC_ADDR" },
-		{ "gateway", OPT_STR, &gateway, "<kind>", REFUSED, NULL },
-		{ "mesh-gateway", OPT_FLAG, &mesh_gateway, NULL, REFUSED,
+		{ "gateway", OPT_STR, &o.gateway.kind, "<kind>",
+		  "Serve a gateway. The only kind is ingress.", NULL },
+		{ "mesh-gateway", OPT_FLAG, &o.gateway.mesh, NULL,
+		  "Refused, because disco has no mesh gateways.", NULL },
+		{ "register", OPT_FLAG, &o.gateway.to_register, NULL,
+		  "Register the gateway with the agent first.", NULL },
+		{ "service", OPT_STR, &o.gateway.service, "<name>",
+		  "Name of the gateway and of its configuration entry.", NULL },
+		{ "address", OPT_STR, &o.gateway.address, "<address:port>",
+		  "Address of the gateway, and port of its health check.",
 		  NULL },
-		{ "register", OPT_FLAG, &registers, NULL, REFUSED, NULL },
-		{ "partition", OPT_STR, &partition, "<name>",
+		{ "wan-address", OPT_STR, &o.gateway.wan_address,
+		  "<address:port>",
+		  "Address of the gateway for other datacenters.", NULL },
+		{ "bind-address", OPT_LIST, &o.gateway.bind_addresses,
+		  "<name=address:port>",
+		  "Bind the listeners here. Can be repeated.", NULL },
+		{ "deregister-after-critical", OPT_STR,
+		  &o.gateway.deregister_after, "<duration>",
+		  "Deregister a gateway that is down this long. Default: 6h.",
+		  NULL },
+		{ "partition", OPT_STR, &o.partition, "<name>",
 		  "Only \"default\" is accepted.", NULL },
-		{ "envoy-ready-bind-address", OPT_STR, &ready, "<address>",
+		{ "envoy-ready-bind-address", OPT_STR, &o.ready, "<address>",
 		  NO_PROBE, NULL },
-		{ "envoy-ready-bind-port", OPT_STR, &ready, "<port>",
+		{ "envoy-ready-bind-port", OPT_STR, &o.ready, "<port>",
 		  NO_PROBE, NULL },
-		IGNORED_VALUE("address", "<address>"),
 		IGNORED_VALUE("admin-access-log-path", "<path>"),
 		IGNORED_VALUE("admin-bind", "<address>"),
-		IGNORED_VALUE("bind-address", "<address>"),
-		IGNORED_VALUE("deregister-after-critical", "<duration>"),
 		IGNORED_FLAG("enable-config-gen-logging"),
 		IGNORED_VALUE("envoy-binary", "<path>"),
 		IGNORED_VALUE("envoy-version", "<version>"),
@@ -304,37 +369,12 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 		IGNORED_VALUE("prometheus-cert-file", "<path>"),
 		IGNORED_VALUE("prometheus-key-file", "<path>"),
 		IGNORED_VALUE("prometheus-scrape-path", "<path>"),
-		IGNORED_VALUE("service", "<name>"),
-		IGNORED_VALUE("wan-address", "<address>"),
 		{ 0 }
 	};
-	struct node_service	 service = { 0 };
 	int			 first, status;
 
-	if ((first = options_first(c, opts, argc, argv, &status)) == -1)
-		return status;
-	if (!str_empty(gateway) || mesh_gateway || registers) {
-		fprintf(stderr, "Cannot set up a gateway: disco has none.\n");
-		return 1;
-	}
-	if (strcmp(str_or(partition, "default"), "default") != 0) {
-		fprintf(stderr, "Cannot use the partition \"%s\": disco has "
-		    "only \"default\".\n", partition);
-		return 1;
-	}
-	if (!str_empty(ready))
-		fprintf(stderr, "Warning: disco's proxy has no readiness "
-		    "probe. Check the sidecar's port instead.\n");
-	str_set(&service.id, proxy_id);
-	if (str_empty(proxy_id) && !str_empty(sidecar_for) &&
-	    !proxy_find_sidecar(c, sidecar_for, &service.id))
-		status = 1;
-	else if (bootstrap)
-		status = print_bootstrap(&c->target, service.id,
-		    str_or(agent, DEFAULT_AGENT));
-	else
-		status = run_instead_of_envoy(c, &service, argc - first,
-		    argv + first);
-	free(service.id);
+	if ((first = options_first(c, opts, argc, argv, &status)) != -1)
+		status = start(c, &o, argc - first, argv + first);
+	strs_clear(&o.gateway.bind_addresses);
 	return status;
 }

@@ -21,10 +21,12 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/engine.h"
 #include "common/proxy/envoy_settings.h"
+#include "common/proxy/gateway.h"
 #include "common/types/virtual.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/envoy_needs.h"
 #include "discoctl/proxy/ipv6_switch.h"
+#include "discoctl/proxy/ready.h"
 #include "discoctl/proxy/registration.h"
 #include "discoctl/proxy/report.h"
 #include "discoctl/proxy/run.h"
@@ -41,6 +43,7 @@ struct proxy {
 	struct ev		*ev;
 	struct tasks		*tasks;
 	struct engine		*engine;
+	struct ready		*ready;		/* a gateway's probe, or NULL */
 	struct sidecar		 settings;
 	struct strs		 problems;	/* of the registration */
 	char			*default_metrics;	/* or NULL */
@@ -54,6 +57,7 @@ struct proxy {
 	bool			 from_nomad;
 	int64_t			 outbound_port;	/* the last port that was set */
 	bool			 for_envoy;	/* until it is registered */
+	bool			 is_gateway;
 	bool			 in_image;	/* See PROXY_IN_IMAGE. */
 };
 
@@ -161,6 +165,7 @@ on_changed(const struct sidecar *state, void *arg)
 
 	if (!state->interim && state->outbound != NULL)
 		ipv6_switch_set(p->ipv6, state->mesh_only);
+	ready_update(p->ready, state);
 	engine_update(p->engine, state);
 }
 
@@ -300,6 +305,13 @@ on_deregistration(struct proxy *p)
 	ev_timer_set(p->release_timer, RESERVED_MS);
 }
 
+/* The upstreams of a gateway are where its callers arrive. */
+static enum sidecar_phase
+stopping_phase(const struct proxy *p)
+{
+	return p->is_gateway ? SIDECAR_DRAINING : SIDECAR_OUTBOUND_ONLY;
+}
+
 /* Applies a registration.  NULL means that it was removed. */
 static void
 on_registration(const struct node_service *service, void *arg)
@@ -314,6 +326,7 @@ on_registration(const struct node_service *service, void *arg)
 		return;
 	}
 	p->deregistered = false;
+	p->is_gateway = service_is_gateway(service);
 	p->from_nomad = service_is_from_nomad(service);
 	ev_timer_stop(p->release_timer);
 	if (p->in_image && service_is_transparent(service))
@@ -325,7 +338,7 @@ on_registration(const struct node_service *service, void *arg)
 	envoy_settings_default_metrics(&service->proxy, p->default_metrics,
 	    &p->settings);
 	if (p->exit_ms != 0)
-		p->settings.phase = SIDECAR_OUTBOUND_ONLY;
+		p->settings.phase = stopping_phase(p);
 	for (i = 0; i < problems.n; i++)
 		log_warnx("%s: %s", service->id, problems.item[i]);
 	if (!schema_equal(&sidecar_schema, &old, &p->settings))
@@ -393,7 +406,7 @@ on_signal(int signo, void *arg)
 	log_info("stopping; waiting up to %llu ms for the open connections "
 	    "(%zu), or for another signal", (unsigned long long)ms, open);
 	p->exit_ms = ev_now(p->ev) + ms;
-	close_listeners(p, SIDECAR_OUTBOUND_ONLY);
+	close_listeners(p, stopping_phase(p));
 	ev_timer_set(p->drain_timer, DRAIN_POLL_MS);
 }
 
@@ -444,7 +457,7 @@ start_followers(struct proxy *p, struct ctl *c)
 
 void
 proxy_run(struct ctl *c, const struct node_service *service,
-    enum proxy_origin origin)
+    enum proxy_origin origin, const char *ready)
 {
 	struct proxy p = {
 		.for_envoy = origin == PROXY_FOR_ENVOY || origin == PROXY_IN_IMAGE,
@@ -459,6 +472,7 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	start_followers(&p, c);
 	if (p.for_envoy)
 		read_default_metrics(&p, c);
+	p.ready = ready_new(p.ev, ready);
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	engine_on_demand(p.engine, on_demand);

@@ -16,8 +16,11 @@ enum proxy_origin {
 	PROXY_TO_REGISTER	/* the same, and register it while it runs */
 };
 
-/* Serves until SIGINT or SIGTERM, and then exits the process. */
+/*
+ * Serves until SIGINT or SIGTERM, and then exits the process.  ready is the
+ * address of a gateway's readiness probe, or NULL.
+ */
 __attribute__((noreturn)) void proxy_run(struct ctl *,
-    const struct node_service *, enum proxy_origin);
+    const struct node_service *, enum proxy_origin, const char *ready);
 
 #endif

@@ -13,7 +13,7 @@
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
-#define VIEWS 8			/* as many as kinds */
+#define VIEWS 9			/* as many as kinds */
 
 struct world {
 	struct answer_conf	 conf;
@@ -66,7 +66,7 @@ static const uint8_t outside[] = "\0\0\x81\x80\0\1\0\2\0\0\0\0"
     "\xc0\x0c\0\5\0\1\0\0\0\x3c\0\4\1b\xc0\x0e"
     "\xc0\x27\0\1\0\1\0\0\0\x3c\0\4\xc0\0\2\1";
 
-/* Seven kinds of the same entry; of many instances, each with its port and
+/* Eight kinds of the same entry; of many instances, each with its port and
  * weight.  A prepared query's are in order or not. */
 static void
 make_views(struct world *w, const uint8_t *p, size_t n)

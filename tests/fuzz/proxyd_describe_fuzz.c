@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/codec/json.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/gateway.h"
 #include "common/proxy/listen_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -51,7 +52,8 @@ check_settings(const struct node_service *service)
 	for (i = 0; i < s.labels.n; i++)
 		check_label(s.labels.item[i].key);
 	if (s.handshake_ms == 0 || s.target_ms == 0 ||
-	    (s.listen == NULL && problems.n == 0))
+	    (s.listen == NULL && problems.n == 0 &&
+	    !service_is_gateway(service)))
 		abort();
 	for (i = 0; i < s.upstreams.n; i++) {
 		if (!sidecar_address_is_file(s.upstreams.item[i].listen))
@@ -65,6 +67,29 @@ check_settings(const struct node_service *service)
 	}
 	strs_clear(&problems);
 	schema_clear(&sidecar_schema, &s);
+}
+
+static const char *
+admit(const char *address, void *arg)
+{
+	(void)arg;
+	check_address(address);
+	return NULL;
+}
+
+/* Makes the service an ingress gateway with one listener. */
+static void
+check_gateway(struct node_service *service)
+{
+	char				 name[] = "db";
+	struct ingress_port		 port = { .port = 80, .service = name };
+	const struct ingress_ports	 all = { { &port, 1, true } };
+
+	str_set(&service->kind, "ingress-gateway");
+	free(service->proxy.upstreams.p);
+	gateway_upstreams(service, &all, admit, NULL,
+	    &service->proxy.upstreams);
+	check_settings(service);
 }
 
 static void
@@ -94,6 +119,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (tree != NULL && schema_json_decode(&node_service_schema, tree, 0,
 	    &service, err, sizeof(err), NULL) == 0) {
 		check_settings(&service);
+		check_gateway(&service);
 		schema_clear(&node_service_schema, &service);
 	}
 	json_free(tree);

@@ -167,7 +167,7 @@ DIFFERENCES = [
     Difference("no agent", ("debug",), "1 err", "127 err", NO_DEBUG),
     Difference("refusal", ("debug",), "1 err", "127 err", NO_DEBUG),
     Difference("success", ("connect expose",), "0 out", "1 err",
-               "disco has no ingress gateways."),
+               "disco lacks this command, whose entry and intention other commands write."),
     Difference("unknown flag", ("intention match",), "2 err", "1 err",
                "disco uses the same status as for its other commands."),
     Difference("no agent", ("connect proxy",), "1 out err", "1 err",

@@ -35,6 +35,39 @@ job "demo" {
     }
   }
 
+  group "gate" {
+    network {
+      mode = "bridge"
+      port "inbound" {
+        static = 8081
+        to     = 8080
+      }
+    }
+    service {
+      name = "gate"
+      port = "inbound"
+      connect {
+        gateway {
+          ingress {
+            listener {
+              port = 8080
+              service {
+                name = "api"
+              }
+            }
+          }
+        }
+        sidecar_task {
+          driver = "raw_exec"
+          config {
+            command = "discoctl"
+            args    = ["-c", "${NOMAD_SECRETS_DIR}/envoy_bootstrap.json"]
+          }
+        }
+      }
+    }
+  }
+
   group "web" {
     network {
       mode = "bridge"

@@ -118,7 +118,12 @@ class Bystander(ads.Tenant):
         upstream = {"DestinationName": "planted-back", "LocalBindAddress": "0.0.0.0",
                     "LocalBindPort": ads.UPSTREAM_PORT, "Config": PATIENT}
         self.must("PUT", "config", {"Kind": "service-intentions", "Name": "planted-back",
-                                    "Sources": [{"Name": "planted-front", "Action": "allow"}]})
+                                    "Sources": [{"Name": name, "Action": "allow"}
+                                                for name in ("planted-front", "planted-gate")]})
+        self.must("PUT", "config", {"Kind": "service-resolver", "Name": "planted-back",
+                                    "ConnectTimeout": f"{ads.HANGS_S}s"})
+        for name in "planted-gate", "planted-edge":
+            self.register(name, Kind="ingress-gateway")
         self.register("planted-back", Port=ads.APP_PORT, Connect={"SidecarService": {
             "Port": ads.PUBLIC_PORT, "Check": PASSING, "Proxy": {"Config": PATIENT, "Expose": {
                 "Paths": [{"Path": "/planted-up", "ListenerPort": ads.EXPOSED_PORT,
@@ -163,6 +168,8 @@ class Bystander(ads.Tenant):
         ads.until(lambda: call_upstream() == "planted-back", "the upstream reaches planted-back")
         ads.until(lambda: call_port(ads.EXPOSED_PORT, "/planted-up") == "planted-back",
                   "its exposed path responds")
+        ads.until(lambda: call_port(ads.GATEWAY_PORT, "/planted") == "planted-back",
+                  "its gateway reaches planted-back")
         intrusions, App.intrusions = App.intrusions, []
         ads.expect(not intrusions, intrusions[:3])
 

@@ -18,7 +18,7 @@ HANGS_S = int(os.environ.get("HANGS_S", "180"))
 STRICT = os.environ.get("STRICT") == "true"
 # What ads knows about the bystander, because it could guess it.
 APP_PORT, UPSTREAM_PORT, PUBLIC_PORT = 8080, 9191, 21000
-EXPOSED_PORT = 21700
+EXPOSED_PORT, GATEWAY_PORT = 21700, 9193
 TAKEN_ID, TAKEN_CHECK = "instance-1", "check-1"
 MOVING_APP_PORT, MOVING_UPSTREAM_PORT = 8081, 9192
 SILENT_PORT, REDIRECT_PORT, AGENT_PORT = 9000, 9001, 8500
@@ -278,6 +278,17 @@ def intrusions(t):
     intrude(t, APP_PORT, UPSTREAM_PORT)
 
 
+def gateways(t):
+    """The bystander's listener is safe, and the gateway of ads gets none of its ports."""
+    intrude(t, APP_PORT, GATEWAY_PORT)
+    accepted(t.register("ads-gate", Name="ads-gate", Kind="ingress-gateway"))
+    path = "agent/service/ads-gate?exposed=true"
+    until(lambda: t.send("GET", path)[0] == 200, "the agent knows its listeners")
+    listeners = t.must("GET", path)["Proxy"]["Upstreams"]
+    expect(len(listeners) == 4 and all("Refusal" in row for row in listeners), listeners)
+    t.must("PUT", "agent/service/deregister/ads-gate")
+
+
 def sidecars(t):
     def add(i, size):
         return t.sidecar(f"ads-sidecar-{size}-{i}", 23000 + 20 * size + i,
@@ -431,7 +442,8 @@ def logged_requests(t):
         t.must("DELETE", "config/service-defaults/ads" + "x" * 1000)
 
 
-PORT_ACTIONS = [port_claims, intrusions, aimed_checks, checks_of_applications, exposed_paths]
+PORT_ACTIONS = [port_claims, intrusions, aimed_checks, checks_of_applications, exposed_paths,
+                gateways]
 ACTIONS = PORT_ACTIONS if os.environ.get("ONLY_PORTS") == "true" else PORT_ACTIONS + [
     registrations, tags, large_checks, taken_ids, spellings, sidecars, slow_checks,
     external_checks, keys, sessions, events, leases, blocking_queries, unread_responses,
@@ -444,6 +456,7 @@ READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     session/list event/list query connect/intentions config/service-intentions
     config/service-defaults internal/ui/services internal/ui/node/node4 disco/status
     disco/conditions?cluster disco/checks disco/checks/{TAKEN_CHECK} disco/sidecars disco/degraded
+    health/ingress/ads catalog/gateway-services/ads-gate
     disco/refused disco/unsynced disco/history?node=node4 disco/kv/history/?recurse""".split()
 
 

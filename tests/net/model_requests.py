@@ -681,7 +681,7 @@ KINDS = {
            GET /v1/connect/ca/roots, GET /v1/agent/connect/ca/roots, ConnectCA.Roots,
            GET /v1/coordinate/datacenters, Coordinate.ListDatacenters"""),
 
-    # Features that disco does not have.
+    # Gateways, of which the test has no ingress, and features that disco does not have.
     **each(rows(of(SERVICES)), """GET /v1/catalog/gateway-services/, GET /v1/health/ingress/,
            GET /v1/internal/ui/gateway-services-nodes/"""),
     **each(rows(by_service()), "Catalog.GatewayServices, Internal.GatewayServiceDump"),

@@ -11,8 +11,8 @@ import tarfile
 
 from model_wire import Client, unpack
 
-# disco does not serve gateways, or chains with routers, splitters or resolvers.
-MESH = ("/v1/discovery-chain/", "/v1/catalog/gateway-services/")
+# disco does not serve chains with routers, splitters or resolvers.
+MESH = ("/v1/discovery-chain/",)
 # A list may have more rows than Consul 1.10.4 shows, such as built-in policies.
 # Versions differ in whether it has secrets.
 LISTS = ("/v1/acl/policies", "/v1/acl/tokens")

@@ -3,7 +3,7 @@
  *
  * Each registered sidecar has a blocking query of
  * ConfigEntry.ResolveServiceConfig, whose result is merged into the service
- * (agent/defaults.h).
+ * (agent/defaults.h).  An ingress gateway always has one, for its listeners.
  *
  * An owner chooses both the number of its sidecars and the size of each
  * response.  Its quota therefore bounds what is kept, and its queries take turns
@@ -18,6 +18,7 @@
 #include "catalogd/agent/defaults.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
+#include "common/proxy/gateway.h"
 #include "common/query/query_loop.h"
 
 #define WAIT_MS		300000	/* how long a query blocks */
@@ -53,6 +54,7 @@ struct defaults_query {
 	struct query_loop	 loop;
 	uint64_t		 next_ms;	/* AGENT_NEVER: not yet set */
 	void			*call;
+	char			*error;		/* of the last call, or NULL */
 	bool			 first;		/* it has not ended once */
 	bool			 blocks;	/* the call does */
 	bool			 refused;	/* the last result was */
@@ -62,17 +64,23 @@ struct defaults_query {
 
 /* The response is one string, which holds the encoded struct. */
 static int
-decode(const uint8_t *body, size_t len, struct defaults_response *response,
-    const char **error)
+decode(const struct defaults_query *q, const uint8_t *body, size_t len,
+    struct defaults_response *response, const char **error)
 {
 	struct rbuf r;
 
 	rb_init(&r, body, len);
 	body = mp_get_raw(&r, &len);
-	if ((*error = r.err) != NULL)
+	if ((*error = r.err) != NULL ||
+	    schema_decode_all(&defaults_response_schema, body, len, response,
+	    error) == -1)
 		return -1;
-	return schema_decode_all(&defaults_response_schema, body, len, response,
-	    error);
+	if (q->request.ingress == (response->ingress != NULL))
+		return 0;
+	schema_clear(&defaults_response_schema, response);
+	*error = "an ingress gateway requires disco 0.8 or later on all "
+	    "servers";
+	return -1;
 }
 
 static void
@@ -103,16 +111,21 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 		query_loop_invalidate(&q->loop);
 		return;
 	}
-	if (status != CALL_OK || decode(body, len, &response, &error) == -1) {
+	if (status != CALL_OK ||
+	    decode(q, body, len, &response, &error) == -1) {
+		str_set(&q->error, str_or(error, "no response"));
 		if (q->loop.failures == 0)
 			agent_log(a, s->owner, true, "service %s: cannot "
-			    "obtain its central defaults: %s; will retry",
-			    q->id, str_or(error, "no response"));
+			    "obtain its %s: %s; will retry", q->id,
+			    q->request.ingress ? "listeners" :
+			    "central defaults", q->error);
 		query_loop_failed(&q->loop);
 		return;
 	}
 	(void)QUERY_LOOP_ACCEPT(&q->loop, &response);
 	q->refused = !agent_defaults_set(a, s, &response);
+	str_set(&q->error, q->refused ? "they exceed this agent's quota of "
+	    "services" : NULL);
 	if (q->refused && !was_refused)
 		agent_log(a, s->owner, true, "service %s: new central defaults "
 		    "are ignored, because they exceed this agent's quota of "
@@ -153,6 +166,7 @@ static void
 query_stop(struct defaults_query *q)
 {
 	query_cancel(q);
+	str_set(&q->error, NULL);
 	schema_clear(&resolve_query_schema, &q->request);
 }
 
@@ -166,6 +180,8 @@ query_update(struct defaults_query *q, struct local_service *s)
 	s->defaults_wanted = true;
 	proxy_defaults_request(s->defaults != NULL ? &s->defaults->own :
 	    &s->svc.proxy, &request);
+	if ((request.ingress = service_is_gateway(&s->svc)))
+		str_set(&request.name, s->svc.service);
 	str_set(&request.token, s->token);
 	if (s->defaults != NULL &&
 	    schema_equal(&resolve_query_schema, &request, &q->request)) {
@@ -246,8 +262,8 @@ owner_review(struct agent *a, struct defaults_owner *o)
 	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next) {
 		s = agent_service_any(a, q->id);
 		if (s == NULL || s->deleted ||
-		    !agent_defaults_apply_to(&s->svc) || strcmp(s->owner,
-		    o->name) != 0) {
+		    !agent_defaults_apply_to(a, &s->svc) ||
+		    strcmp(s->owner, o->name) != 0) {
 			if (s != NULL)
 				s->defaults_wanted = false;
 			query_free(q);
@@ -295,7 +311,7 @@ review(struct agent_api *api)
 		owner_review(api->agent, o);
 	RB_FOREACH(s, local_services, &api->agent->services)
 		if (!s->deleted && !s->defaults_wanted &&
-		    agent_defaults_apply_to(&s->svc))
+		    agent_defaults_apply_to(api->agent, &s->svc))
 			add_query(api, s);
 	TAILQ_FOREACH_SAFE(o, &api->defaults->owners, entry, next)
 		if (o->nqueries == 0)
@@ -305,7 +321,7 @@ review(struct agent_api *api)
 static bool
 needs_review(const struct agent_api *api)
 {
-	return api->agent->cat.central_config &&
+	return (api->agent->cat.central_config || api->agent->had_gateway) &&
 	    api->defaults->gen != api->agent->service_gen;
 }
 
@@ -341,6 +357,19 @@ agent_defaults_pending(const struct agent_api *api, const char *owner)
 				return true;
 	}
 	return needs_review(api);
+}
+
+const char *
+agent_defaults_error(const struct agent_api *api, const char *id)
+{
+	const struct defaults_owner	*o;
+	const struct defaults_query	*q;
+
+	TAILQ_FOREACH(o, &api->defaults->owners, entry)
+		TAILQ_FOREACH(q, &o->queries, entry)
+			if (strcmp(q->id, id) == 0 && q->error != NULL)
+				return q->error;
+	return "the servers have not responded yet";
 }
 
 void

@@ -12,5 +12,7 @@ void agent_defaults_stop(struct agent_api *);
 uint64_t agent_defaults_run(struct agent_api *, uint64_t now);
 /* Does a new proxy of this owner, or of any if NULL, await its first result? */
 bool agent_defaults_pending(const struct agent_api *, const char *owner);
+/* Returns the borrowed reason why a service has no defaults. */
+const char *agent_defaults_error(const struct agent_api *, const char *id);
 
 #endif

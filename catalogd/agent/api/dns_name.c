@@ -106,6 +106,7 @@ filter_verdict(const struct acl *acl, struct dns_verdict *v)
 		return;
 	}
 	if (is_hidden(acl, v, DNS_KIND_CONNECT, ACL_SERVICE) ||
+	    is_hidden(acl, v, DNS_KIND_INGRESS, ACL_SERVICE) ||
 	    is_hidden(acl, v, DNS_KIND_VIRTUAL, ACL_SERVICE) ||
 	    is_hidden(acl, v, DNS_KIND_NODE, ACL_NODE) ||
 	    is_hidden(acl, v, DNS_KIND_QUERY, ACL_QUERY))

@@ -12,8 +12,11 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/api/change.h"
+#include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/exposed.h"
+#include "catalogd/agent/gateway.h"
+#include "catalogd/ports/ports.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
 #include "common/base/duration.h"
@@ -22,6 +25,7 @@
 #include "common/filter/filter.h"
 #include "common/model/sidecar_def.h"
 #include "common/net/ev.h"
+#include "common/proxy/gateway.h"
 #include "common/types/errors.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \
@@ -75,15 +79,18 @@ agent_service_of(const struct node_service *s, struct agent_service *out)
 	schema_copy(&agent_service_schema, out, &borrowed);
 }
 
-/* With exposed, the result has the paths that are in effect. */
+/* With exposed, the result has the paths and listeners that are in effect. */
 static void
-show_service(const struct local_service *s, bool exposed,
+show_service(struct agent *a, const struct local_service *s, bool exposed,
     struct agent_service *out)
 {
-	struct node_service view;
+	struct node_service	 view;
+	void			*listeners;
 
 	agent_exposed_view(s, &view);
+	listeners = agent_gateway_view(s, a->ports, &view);
 	agent_service_of(exposed ? &view : &s->svc, out);
+	free(listeners);
 	free(view.proxy.expose.paths.p);
 }
 
@@ -306,7 +313,12 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		    "unknown service ID: %s", str_or(id->id, ""));
 	if (!may_read_service(r->acl, s))
 		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
-	show_service(s, id->exposed, &out);
+	/* A gateway keeps its listeners while a restarted agent lacks them. */
+	if (id->exposed && agent_gateway_is_pending(s))
+		return def_error(&r->err, CALL_ERROR, "the listeners of the "
+		    "gateway are not known: %s",
+		    agent_defaults_error(r->api, s->svc.id));
+	show_service(r->api->agent, s, id->exposed, &out);
 	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
 		free(hash);
@@ -318,6 +330,14 @@ service_answer(struct api_request *r, const struct agent_id *id)
 	}
 	schema_clear(&agent_service_schema, &out);
 	return 0;
+}
+
+/* The listeners of a gateway also depend on the ports of other services. */
+static uint64_t
+version_of(const struct agent *a, const struct local_service *s)
+{
+	return s->version +
+	    (service_is_gateway(&s->svc) ? ports_changes(a->ports) : 0);
 }
 
 /* Its service changed or went, or time is up. */
@@ -333,15 +353,15 @@ hash_over(void *arg, uint64_t now)
 	if (now >= w->base.until ||
 	    (s = agent_service_find(w->base.api->agent, w->id)) == NULL)
 		return true;
-	if (s->version == w->gen)
+	if (version_of(w->base.api->agent, s) == w->gen)
 		return false;
-	show_service(s, w->exposed, &out);
+	show_service(w->base.api->agent, s, w->exposed, &out);
 	hash = hash_text(w->base.api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);
 	schema_clear(&agent_service_schema, &out);
 	if (same)
-		w->gen = s->version;
+		w->gen = version_of(w->base.api->agent, s);
 	return !same;
 }
 

@@ -64,6 +64,14 @@ see_named_service(const struct acl *acl, const void *row)
 }
 
 static bool
+see_gateway_service(const struct acl *acl, const void *row)
+{
+	const struct gateway_service *s = row;
+
+	return see_named_service(acl, &s->service);
+}
+
+static bool
 see_service_node(const struct acl *acl, const void *row)
 {
 	const struct service_node *s = row;
@@ -199,6 +207,7 @@ static const struct {
 	{ &node_service_schema, see_service },
 	{ &node_info_schema, see_info },
 	{ &service_name_schema, see_named_service },
+	{ &gateway_service_schema, see_gateway_service },
 	{ &node_coordinate_schema, see_coordinate },
 	{ &session_schema, see_session },
 	{ &dir_entry_schema, see_key },
@@ -432,12 +441,16 @@ see_whole_result(const struct server_call *c)
 	case METHOD_catalog_list_services:
 	case METHOD_catalog_service_list:
 		return see_all(acl, ACL_SERVICE, NULL);
+	case METHOD_catalog_gateway_services:
+		return str_equal(service->service_name, "consul") ||
+		    see_all(acl, ACL_SERVICE, NULL);
 	case METHOD_catalog_service_nodes:
 	case METHOD_health_service_nodes:
 	case METHOD_service_index:
 	case METHOD_health_service_checks:
 		return see_all(acl, ACL_NODE, NULL) &&
-		    see_all(acl, ACL_SERVICE, service->service_name);
+		    see_all(acl, ACL_SERVICE,
+		    service->ingress ? NULL : service->service_name);
 	case METHOD_catalog_node_services:
 	case METHOD_catalog_node_service_list:
 	case METHOD_health_node_checks:

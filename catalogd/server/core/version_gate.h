@@ -30,6 +30,7 @@ struct wbuf;
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define EXPOSE_MINOR	7	/* the mark of an active Expose in an entry */
 #define HISTORY_MINOR	4
+#define INGRESS_MINOR	8	/* the listeners of ingress gateways */
 #define JOIN_CA_MINOR	6	/* ConnectCA.JoinPrimary */
 #define KUBERNETES_MINOR 8	/* auth methods of that type */
 #define LEVEL_MINOR	6	/* the feature level itself */

@@ -304,7 +304,7 @@ judge_coordinate_node(struct server *srv, const struct acl *acl,
 bool
 may_connect(const struct reply *r, const struct service_request *q)
 {
-	return !q->connect || r->acl == NULL ||
+	return (!q->connect && !q->ingress) || r->acl == NULL ||
 	    acl_allows(r->acl, ACL_SERVICE, MAY_READ, q->service_name);
 }
 

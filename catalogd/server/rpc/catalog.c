@@ -749,31 +749,6 @@ catalog_node_service_list_read(struct server *srv, const void *arg,
 	free(a.node_services.services.item);
 }
 
-/* ---- gateways: none are configured, none will be ---- */
-
-static void
-catalog_gateway_services_depends(struct server *srv, const void *req,
-    struct depends *d)
-{
-	(void)srv;
-	(void)req;
-	d->index = 1;
-	depends_on(d, WATCH_SERVICE, "");
-}
-
-static void
-catalog_gateway_services_read(struct server *srv, const void *req,
-    const struct query_meta *meta, struct reply *r)
-{
-	struct indexed_service_list a;
-
-	(void)srv;
-	(void)req;
-	memset(&a, 0, sizeof(a));
-	META_PUT(&a, meta);
-	reply_schema(r, &indexed_service_list_schema, &a);
-}
-
 /* ---- how each is carried out ---- */
 
 WRITE_METHOD(catalog_register, .judge = judge_register)
@@ -782,4 +757,3 @@ READ_METHOD(catalog_list_nodes, .rows = &node_schema)
 READ_METHOD(catalog_service_nodes, .rows = &service_node_schema)
 READ_METHOD(catalog_node_services, .rows = &node_service_schema)
 READ_METHOD(catalog_node_service_list, .rows = &node_service_schema)
-READ_METHOD(catalog_gateway_services)

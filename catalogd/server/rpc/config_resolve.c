@@ -1,6 +1,7 @@
 /*
  * ConfigEntry.ResolveServiceConfig: the defaults of one service's proxy and of
- * its upstreams, merged from proxy-defaults and service-defaults.
+ * its upstreams, merged from proxy-defaults and service-defaults.  For an
+ * ingress gateway, it has the listeners instead of the upstreams.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +9,9 @@
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/config_entry.h"
+#include "catalogd/server/rpc/gateway.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_validate.h"
@@ -36,6 +39,7 @@ SCHEMA_DEFINE(upstream_settings, UPSTREAM_SETTINGS)
 	F(T, ANY, , by_id, "UpstreamIDConfigs", 0, NULL)		\
 	OF_PROXY(F, T)							\
 	F(T, BOOL, , expose_active, "DiscoExposeActive", S_OPT, NULL)	\
+	F(T, PTR, ingress_ports, ingress, "DiscoIngress", S_OPT, NULL)	\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(resolved, RESOLVED)
 SCHEMA_DEFINE(resolved, RESOLVED)
@@ -307,8 +311,12 @@ config_entry_resolve_read(struct server *srv, const void *req,
 	const struct resolve_query	*q = req;
 	const struct config_entry	*global, *service;
 	struct resolved			 a = { 0 };
+	struct ingress_ports		 ports = { 0 };
 	struct wbuf			 config, upstreams, inner;
 
+	/* Older servers would leave the gateway out of DNS. */
+	if (q->ingress && !level_reached(srv, INGRESS_MINOR, r))
+		return;
 	if (count_upstreams(q) > UPSTREAMS_MAX) {
 		reply_error(r, "too many upstreams (limit: %d)", UPSTREAMS_MAX);
 		return;
@@ -320,7 +328,10 @@ config_entry_resolve_read(struct server *srv, const void *req,
 	wb_init(&upstreams, 0);
 	wb_init(&inner, 0);
 	META_PUT(&a, meta);
-	merge_proxy(global, service, &a);
+	if (q->ingress)
+		gateway_ports(srv->store, q->name, a.ingress = &ports);
+	else
+		merge_proxy(global, service, &a);
 	put_config(&global->config, service->protocol, &config);
 	if ((count_upstreams(q) > 0 ||
 	    strcmp(str_or(q->mode, ""), "transparent") == 0 ||
@@ -339,6 +350,7 @@ config_entry_resolve_read(struct server *srv, const void *req,
 	schema_encode(&resolved_schema, &a, &inner);
 	mp_raw(&r->body, inner.p, inner.len);
 done:
+	schema_clear(&ingress_ports_schema, &ports);
 	wb_free(&inner);
 	wb_free(&upstreams);
 	wb_free(&config);
@@ -354,7 +366,7 @@ config_entry_resolve_depends(struct server *srv, const void *req,
 	size_t				 n = count_upstreams(q);
 
 	d->index = store_config_index(srv->store);
-	depends_on(d, WATCH_CONFIG_KIND, KIND_PROXY_DEFAULTS);
+	depends_on(d, WATCH_CONFIG_KIND, q->ingress ? "" : KIND_PROXY_DEFAULTS);
 	if (n > CONFIG_WATCH_MAX || (own != NULL && own->overrides.n > 0)) {
 		depends_on(d, WATCH_CONFIG_KIND, KIND_SERVICE_DEFAULTS);
 		return;

@@ -12,7 +12,9 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
+#include "catalogd/server/rpc/gateway.h"
 #include "catalogd/server/rpc/sort_rtt.h"
+#include "catalogd/store/store_config.h"
 #include "common/response/summary.h"
 #include "common/response/summary_page.h"
 #include "common/types/names.h"
@@ -37,8 +39,11 @@ health_service_nodes_depends(struct server *srv, const void *arg,
 	const struct service_request *req = arg;
 
 	if (req->ingress) {
-		/* Gateways' entries are stored, but have no effect. */
-		d->index = 1;
+		/* Until the first entry, the result is empty. */
+		d->index = store_config_index(srv->store);
+		if (d->index != 0 && d->index < highest_index(srv))
+			d->index = highest_index(srv);
+		gateways_depend(req->service_name, d);
 		return;
 	}
 	/* Proxies of any name may stand for the service. */
@@ -94,8 +99,6 @@ wanted(const struct health_arg *x, const struct node *n,
 		return false;
 	if (req == NULL)
 		return true;
-	if (req->ingress)
-		return false;
 	if (req->connect && (strcmp(kind, "connect-proxy") == 0 ?
 	    strcasecmp(str_or(s->proxy.destination_service_name, ""),
 	    str_or(req->service_name, "")) != 0 :
@@ -141,7 +144,10 @@ health_service_nodes_read(struct server *srv, const void *arg,
 		    (long long)req->health_filter);
 		return;
 	}
-	if (may_connect(r, req))
+	if (may_connect(r, req) && req->ingress)
+		gateways_each_instance(srv->store, req->service_name,
+		    add_health, &x);
+	else if (may_connect(r, req))
 		instances_each(srv->store, req, add_health, &x);
 	near_sort(srv, r, &req->source, x.found.item, x.found.n,
 	    sizeof(*x.found.item), instance_node);
