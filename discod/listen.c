@@ -31,7 +31,6 @@
 static const struct {
 	enum proc	proc;
 	int		type;
-	bool		optional;	/* the agent starts without it */
 } kinds[] = {
 	[SOCK_LAN_UDP] = { PROC_GOSSIPD, SOCK_DGRAM },
 	[SOCK_LAN_TCP] = { PROC_GOSSIPD, SOCK_STREAM },
@@ -44,9 +43,16 @@ static const struct {
 	[SOCK_HTTPS_TCP] = { PROC_APID, SOCK_STREAM },
 	[SOCK_HTTP_UNIX] = { PROC_APID, SOCK_STREAM },
 	[SOCK_SIDECAR_TCP] = { PROC_APID, SOCK_STREAM },
-	[SOCK_GRPC_TCP] = { PROC_APID, SOCK_STREAM, true },
-	[SOCK_GRPC_TLS] = { PROC_APID, SOCK_STREAM, true },
+	[SOCK_GRPC_TCP] = { PROC_APID, SOCK_STREAM },
+	[SOCK_GRPC_TLS] = { PROC_APID, SOCK_STREAM },
 };
+
+/* Returns true if the agent runs on without such a socket. */
+static bool
+is_optional(enum socket_kind kind)
+{
+	return kind == SOCK_GRPC_TCP || kind == SOCK_GRPC_TLS;
+}
 
 static const char *
 remedy(int err, const struct listen_addr *a)
@@ -300,7 +306,7 @@ listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 	err = errno;
 	if (fd != -1)
 		add_bound(p, a, worker, fd, text);
-	else if (kinds[a->kind].optional)
+	else if (is_optional(a->kind))
 		/* The log is not open yet. */
 		xasprintf(VEC_ADD(&p->cfg.warnings), CANNOT_LISTEN
 		    "; continuing without it", a->key, text, strerror(err),
@@ -375,7 +381,7 @@ listen_try(const struct listen_vec *running, const struct listen_addr *a)
 	char			 text[ADDR_TEXT_MAX + 16], *error = NULL;
 	int			 fd, err;
 
-	if (a->path != NULL || kinds[a->kind].optional ||
+	if (a->path != NULL || is_optional(a->kind) ||
 	    addr_parse(a->ip, a->port, &ss) == -1)
 		return NULL;
 	addr_set_port(&ss, a->port);
@@ -453,7 +459,7 @@ listen_move(struct parent *p, const struct listen_vec *fresh, const char *from,
 		if (b->ip != NULL && strcmp(b->ip, from) == 0 &&
 		    config_listens_on(fresh, b->kind, to) &&
 		    bind_again(p, b, to, &new[i]) == -1 &&
-		    !kinds[b->kind].optional)
+		    !is_optional(b->kind))
 			rc = -1;
 	}
 	for (i = 0; i < p->nbound; i++) {
