@@ -589,9 +589,8 @@ mtls_connect(struct stream *stream, struct mtls_keys *keys, const char *sni,
 void
 mtls_serve_h2(struct stream *stream, struct mtls_keys *keys, stream_fn *secured)
 {
-	gnutls_datum_t	 h2 = datum_of("h2");
-	struct session	*s = session_new(keys, GNUTLS_SERVER |
-			    GNUTLS_NO_TICKETS, NULL, NULL);
+	struct session *s = session_new(keys, GNUTLS_SERVER | GNUTLS_NO_TICKETS,
+	    NULL, NULL);
 
 	s->peer_purpose = GNUTLS_KP_TLS_WWW_CLIENT;
 	if (keys->has_roots)
@@ -599,8 +598,8 @@ mtls_serve_h2(struct stream *stream, struct mtls_keys *keys, stream_fn *secured)
 		    GNUTLS_CERT_REQUIRE);
 	else
 		gnutls_session_set_verify_function(s->tls, NULL);
-	(void)gnutls_alpn_set_protocols(s->tls, &h2, 1, 0);
 	stream_secure(stream, &layer, s, secured);
+	mtls_select_http2(stream);
 }
 
 bool
