@@ -47,8 +47,11 @@ kube_config_check(const struct kube_config *c)
 		return xstrdup("Config.Host is required");
 	if (str_empty(c->ca))
 		return xstrdup("Config.CACert is required");
-	if ((why = auth_ca_check(c->ca, "CACert")) != NULL)
+	if ((why = auth_ca_check(c->ca, "CACert")) != NULL) {
+		str_set(&why, "error parsing kubernetes ca cert: data does not "
+		    "contain any valid RSA or ECDSA certificates");
 		return why;
+	}
 	if (str_empty(c->jwt))
 		return xstrdup("Config.ServiceAccountJWT is required");
 	if ((t = jwt_parse(c->jwt, text, sizeof(text))) == NULL)
