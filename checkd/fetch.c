@@ -20,13 +20,20 @@
 #define REDIRECTS_MAX	3
 #define FETCHES_MAX	128	/* at once; catalogd has a limit for each use */
 
+/* The CA and client certificate of some requests, parsed once for all. */
+struct tls_settings {
+	struct trust		*trust;
+	struct conf_tls		 pem;
+	size_t			 refs;
+};
+
 struct fetch {
 	LIST_ENTRY(fetch)	 entry;
 	struct fetches		*all;
 	uint32_t		 id;
 	struct net		 net;
 	struct msg_fetch	 request;
-	struct trust		*own;		/* or NULL for the system's */
+	struct tls_settings	*tls;		/* or NULL for the system's */
 	char			*url;
 	struct target		 target;
 	unsigned		 redirects;
@@ -42,11 +49,43 @@ struct fetches {
 	struct net		 net;
 	fetch_fn		*fn;
 	void			*arg;
+	struct tls_settings	*last_tls;	/* a reference, or NULL */
 	size_t			 n;
 	LIST_HEAD(, fetch)	 list;
 };
 
 static void	 ask(struct fetch *, const char *url);
+
+static void
+tls_unref(struct tls_settings *tls)
+{
+	if (tls == NULL || --tls->refs > 0)
+		return;
+	trust_free(tls->trust);
+	schema_clear(&conf_tls_schema, &tls->pem);
+	free(tls);
+}
+
+/* Parsing a large bundle for each request would delay the health checks. */
+static struct tls_settings *
+tls_ref(struct fetches *all, const struct msg_fetch *m)
+{
+	struct conf_tls		 pem = {
+		.ca = m->ca, .cert = m->cert, .key = m->key
+	};
+	struct tls_settings	*tls = all->last_tls;
+
+	if (tls == NULL || !schema_equal(&conf_tls_schema, &tls->pem, &pem)) {
+		tls_unref(tls);
+		tls = all->last_tls = xcalloc(1, sizeof(*tls));
+		tls->refs = 1;
+		schema_copy(&conf_tls_schema, &tls->pem, &pem);
+		tls->trust = trust_new_like(all->net.trust);
+		trust_configure(tls->trust, &pem);
+	}
+	tls->refs++;
+	return tls;
+}
 
 static void
 fetch_free(struct fetch *f)
@@ -55,7 +94,7 @@ fetch_free(struct fetch *f)
 	f->all->n--;
 	conn_free(f->conn);
 	ev_timer_free(f->deadline);
-	trust_free(f->own);
+	tls_unref(f->tls);
 	target_clear(&f->target);
 	h1_clear(&f->answer);
 	wb_free(&f->body);
@@ -241,7 +280,6 @@ is_well_formed(const struct msg_fetch *m)
 void
 fetch_start(struct fetches *all, uint32_t id, const struct msg_fetch *m)
 {
-	struct conf_tls	 tls = { .ca = m->ca, .cert = m->cert, .key = m->key };
 	uint64_t	 ms = m->timeout_ms > 0 ? m->timeout_ms : FETCH_MS;
 	struct fetch	*f = xcalloc(1, sizeof(*f));
 
@@ -254,8 +292,8 @@ fetch_start(struct fetches *all, uint32_t id, const struct msg_fetch *m)
 	ev_timer_set(f->deadline, ms < FETCH_MS_MAX ? ms : FETCH_MS_MAX);
 	LIST_INSERT_HEAD(&all->list, f, entry);
 	if (!str_empty(m->ca) || !str_empty(m->cert)) {
-		f->own = f->net.trust = trust_new_like(all->net.trust);
-		trust_configure(f->own, &tls);
+		f->tls = tls_ref(all, m);
+		f->net.trust = f->tls->trust;
 	}
 	if (++all->n > FETCHES_MAX)
 		over(f, xstrdup("too many requests are in progress"));
@@ -298,6 +336,7 @@ fetches_free(struct fetches *all)
 	if (all == NULL)
 		return;
 	fetches_forget(all);
+	tls_unref(all->last_tls);
 	trust_free(all->net.trust);
 	free(all);
 }

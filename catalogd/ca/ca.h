@@ -80,16 +80,21 @@ char *ca_request_uri(const struct ca_request *, const char *cluster);
 
 /* ---- for a signer that copies the names from the request ---- */
 
+struct ca_terms;
+
 /* Returns the request in PEM, which the caller frees. */
 char *ca_request_text(const struct ca_request *);
 /*
- * Returns 0 if the request has no other names than ca_sign() would put into a
- * certificate for an identity in its trust domain, with dns and ip.
+ * Returns true if a certificate on these terms may have all of the request's
+ * names as they are.  Only an agent's trust domain may differ from the terms.
  */
-int ca_request_check_exact(const struct ca_request *, const struct strs *dns,
-    const struct strs *ip, char *err, size_t errlen);
-/* Returns true for a leaf with the request's key, its URI and no other name. */
-bool ca_leaf_fits_request(const char *cert, const struct ca_request *);
+bool ca_request_is_exact(const struct ca_request *, const struct ca_terms *);
+/*
+ * Returns true for a leaf with the request's key and a URI.  It may have only
+ * the names that ca_sign() would give it, or without terms, the request's.
+ */
+bool ca_leaf_fits_request(const char *cert, const struct ca_request *,
+    const struct ca_terms *);
 
 /* ---- signing ---- */
 

@@ -264,23 +264,11 @@ has_plain_names(const struct ca_request *r)
 	return ok;
 }
 
-int
-ca_request_check_exact(const struct ca_request *r, const struct strs *dns,
-    const struct strs *ip, char *err, size_t errlen)
+bool
+ca_request_is_exact(const struct ca_request *r, const struct ca_terms *t)
 {
-	const char	*why = NULL;
-
-	if (dns->n < r->dns.n || ip->n < r->ip.n)
-		why = "the CSR has a name that the servers do not allow; set "
-		    "auto_encrypt.allow_dns_san or allow_ip_san there";
-	else if (!has_harmless_subject(r))
-		why = "the common name in the CSR is invalid, a wildcard, or "
-		    "reserved for servers";
-	else if (!has_plain_names(r))
-		why = "the CSR has an unusual kind of name or form of URI";
-	if (why != NULL)
-		(void)strlcpy(err, why, errlen);
-	return why == NULL ? 0 : -1;
+	return t->dns->n == r->dns.n && t->ip->n == r->ip.n &&
+	    has_harmless_subject(r) && has_plain_names(r);
 }
 
 static bool
@@ -294,10 +282,12 @@ has_name(const GENERAL_NAMES *names, GENERAL_NAME *name)
 }
 
 bool
-ca_leaf_fits_request(const char *cert, const struct ca_request *r)
+ca_leaf_fits_request(const char *cert, const struct ca_request *r,
+    const struct ca_terms *t)
 {
 	X509		*x = crt_read(str_or(cert, ""));
-	GENERAL_NAMES	*asked = names_of(r), *got = NULL;
+	GENERAL_NAMES	*asked = t != NULL ? ca_request_names(r, t) :
+			    names_of(r), *got = NULL;
 	GENERAL_NAME	*name;
 	bool		 ok, has_uri = false;
 

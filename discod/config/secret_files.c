@@ -31,7 +31,8 @@ path_is_secret(const char *path)
 {
 	const char *last = strrchr(path, '.');
 
-	if (last != NULL && strcasecmp(last, ".token") == 0)
+	if (last != NULL && (strcasecmp(last, ".token") == 0 ||
+	    strcasecmp(last, ".secret_id") == 0))
 		return strcasestr(path, "meta.") == NULL;
 	return is_secret_key(path);
 }

@@ -509,14 +509,15 @@ START_TEST(a_copying_signer_gets_only_plain_requests)
 		{ OF_AGENT "email:root@example.com", false }
 	};
 	struct strs		 none = { 0 };
+	struct ca_terms		 terms = { .dns = &none, .ip = &none };
 	struct ca_request	 r;
 	char			*csr;
 
 	for (size_t i = 0; i < NELEM(t); i++) {
 		csr = certs_request(t[i].names);
 		ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
-		ck_assert_msg((ca_request_check_exact(&r, &none, &none, err,
-		    sizeof(err)) == 0) == t[i].plain, "%s", t[i].names);
+		ck_assert_msg(ca_request_is_exact(&r, &terms) == t[i].plain,
+		    "%s", t[i].names);
 		ca_request_clear(&r);
 		free(csr);
 	}
@@ -535,12 +536,13 @@ START_TEST(a_leaf_fits_only_its_own_request)
 
 	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
 	ck_assert_int_eq(ca_sign(&ca, &r, &t, &cert, err, sizeof(err)), 0);
-	ck_assert(ca_leaf_fits_request(cert, &r));
-	ck_assert(!ca_leaf_fits_request(ca.cert, &r));
+	ck_assert(ca_leaf_fits_request(cert, &r, NULL));
+	ck_assert(!ca_leaf_fits_request(ca.cert, &r, NULL));
 	free(cert);
 	t.cluster = "other";
 	ck_assert_int_eq(ca_sign(&ca, &r, &t, &cert, err, sizeof(err)), 0);
-	ck_assert(!ca_leaf_fits_request(cert, &r));
+	ck_assert(!ca_leaf_fits_request(cert, &r, NULL));
+	ck_assert(ca_leaf_fits_request(cert, &r, &t));
 	free(cert);
 	free(csr);
 	ca_request_clear(&r);

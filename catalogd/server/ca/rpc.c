@@ -463,23 +463,18 @@ sign_leaf(struct server *srv, const struct ca_request *q, uint64_t serial,
 		.now_s = ev_wall_ns() / NS_PER_S, .dns = &dns, .ip = &ip,
 		.life_s = ca->options.leaf_ns / NS_PER_S
 	};
-	char			 err[512], *cert = NULL, *issuer = NULL;
+	char			*cert = NULL, *issuer = NULL;
 
 	*chain = NULL;
 	if (!limit_life(ca, &t, r))
 		return false;
 	agent_names_select(srv, q, &dns, &ip);
-	if (ca->provider->external &&
-	    ca_request_check_exact(q, &dns, &ip, err, sizeof(err)) == -1)
-		reply_error(r, "%s", err);
-	else {
-		if (ca->provider->sign_leaf(&c, q, &t, &cert, &issuer))
-			*chain = with_chain(cert, issuer, q->id.role, ca);
-		else
-			ca_task_reply(c.task, "", r);
-		if (ca->provider->external && !r->waits)
-			ca_report_signing(srv, r->error);
-	}
+	if (ca->provider->sign_leaf(&c, q, &t, &cert, &issuer))
+		*chain = with_chain(cert, issuer, q->id.role, ca);
+	else
+		ca_task_reply(c.task, "", r);
+	if (ca->provider->external && !r->waits)
+		ca_report_signing(srv, r->error);
 	free(cert);
 	free(issuer);
 	strs_clear(&dns);

@@ -14,7 +14,9 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 
+/* Consul's role copies the names from the request.  The other one does not. */
 #define ROLE		"leaf-cert"
+#define NAMING_ROLE	"leaf-cert-names"
 #define ROOT_LIFE_S	(87600 * 3600)
 /* A certificate ends this long before its issuer, because clocks differ. */
 #define MARGIN_S	10
@@ -214,29 +216,37 @@ vault_sign_intermediate(const struct ca_context *c, const struct ca_request *q,
 }
 
 /* A role that the administrator has created need not be writable. */
-bool
-vault_prepare(const struct ca_context *c)
+static bool
+write_role(const struct ca_context *c, bool naming)
 {
+	const char		*copies = naming ? "false" : "true";
 	char			 ttl[NUMBER_MAX];
 	const char *const	 fields[] = {
 		"allow_any_name", "true", "allowed_uri_sans", "spiffe://*",
 		"key_type", "any", "no_store", "true", "require_cn", "false",
+		"use_csr_sans", copies, "use_csr_common_name", copies,
 		"max_ttl", seconds(ttl, c->options->leaf_ns / NS_PER_S), NULL
 	};
 	struct vault_request	 q = {
 		.mount = &c->options->vault.intermediate,
-		.path = "roles/" ROLE, .fields = fields, .may_refuse = true
+		.path = naming ? "roles/" NAMING_ROLE : "roles/" ROLE,
+		.fields = fields, .may_refuse = true, .for_leaf = naming
 	};
-	const struct ca_step	*response;
+	const struct ca_step	*response = vault_call(c, &q);
 
-	if (!ensure_mounted(c, q.mount,
-	    c->options->intermediate_ns / NS_PER_S) ||
-	    (response = vault_call(c, &q)) == NULL)
+	if (response == NULL)
 		return false;
 	q.may_refuse = false;
 	if (response->status == 403)
 		q.fields = NULL;
 	return vault_call(c, &q) != NULL;
+}
+
+bool
+vault_prepare(const struct ca_context *c)
+{
+	return ensure_mounted(c, &c->options->vault.intermediate,
+	    c->options->intermediate_ns / NS_PER_S) && write_role(c, false);
 }
 
 static struct ca_step *
@@ -352,23 +362,59 @@ vault_ensure_signer(const struct ca_context *c, const char *cluster,
 
 /* ---- leaves ---- */
 
-/* Vault copies the names from the request, and cannot leave any out. */
+/* Returns an agent's names of one kind with commas, or "" for a service. */
+static char *
+name_list(const struct ca_request *q, const char *loopback,
+    const struct strs *others)
+{
+	struct wbuf	 w;
+
+	if (q->id.role == IDENTITY_SERVICE)
+		return xstrdup("");
+	wb_init(&w, 0);
+	wb_str(&w, loopback);
+	for (size_t i = 0; i < others->n; i++)
+		wb_printf(&w, ",%s", others->item[i]);
+	return wb_detach_str(&w);
+}
+
+/* Only a request that is not exact needs the second role, and lists names. */
+static const struct ca_step *
+request_leaf(const struct ca_context *c, const struct ca_request *q,
+    const struct ca_terms *t, bool exact)
+{
+	const struct ca_step	*response = NULL;
+	char			*csr = ca_request_text(q);
+	char			*uri = ca_request_uri(q, t->cluster);
+	char			*dns = name_list(q, "localhost", t->dns);
+	char			*ip = name_list(q, "127.0.0.1,::1", t->ip);
+	char			 ttl[NUMBER_MAX];
+	const char *const	 fields[] = {
+		"csr", csr, "exclude_cn_from_sans", "true",
+		"ttl", seconds(ttl, life_within(c->signer->cert, t->life_s)),
+		exact ? NULL : "uri_sans", uri, "alt_names", dns, "ip_sans", ip,
+		NULL
+	};
+
+	if (exact || write_role(c, true))
+		response = vault_call(c, &(struct vault_request){
+		    .mount = &c->options->vault.intermediate, .fields = fields,
+		    .path = exact ? "sign/" ROLE : "sign/" NAMING_ROLE,
+		    .for_leaf = true });
+	free(csr);
+	free(uri);
+	free(dns);
+	free(ip);
+	return response;
+}
+
 static bool
 vault_sign_leaf(const struct ca_context *c, const struct ca_request *q,
     const struct ca_terms *t, char **cert, char **issuer)
 {
-	const struct ca_step	*response;
-	char			 ttl[NUMBER_MAX], *csr = ca_request_text(q);
-	const char *const	 fields[] = {
-		"csr", csr, "exclude_cn_from_sans", "true",
-		"ttl", seconds(ttl, life_within(c->signer->cert, t->life_s)),
-		NULL
-	};
+	bool			 exact = ca_request_is_exact(q, t);
+	const struct ca_step	*response = request_leaf(c, q, t, exact);
 
-	response = vault_call(c, &(struct vault_request){
-	    .mount = &c->options->vault.intermediate, .path = "sign/" ROLE,
-	    .fields = fields, .for_leaf = true });
-	free(csr);
 	if (response == NULL)
 		return false;
 	*cert = first_cert(vault_text(response, "certificate"));
@@ -377,9 +423,10 @@ vault_sign_leaf(const struct ca_context *c, const struct ca_request *q,
 		return ca_task_fail(c->task, "the intermediate certificate at "
 		    "%s in Vault is not from the active root",
 		    c->options->vault.intermediate.path);
-	return ca_leaf_fits_request(*cert, q) || ca_task_fail(c->task,
-	    "Vault has signed another key or other names than were requested; "
-	    "check its role " ROLE);
+	return ca_leaf_fits_request(*cert, q, exact ? NULL : t) ||
+	    ca_task_fail(c->task, "Vault has signed another key or other names "
+	    "than were requested; check its role %s",
+	    exact ? ROLE : NAMING_ROLE);
 }
 
 const struct ca_provider vault_provider = {

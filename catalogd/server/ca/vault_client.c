@@ -19,6 +19,7 @@
 #define LOGIN_FRESH_MS	10000	/* A newer token is never replaced. */
 #define LOGIN_RETRY_MS	1000
 #define CHECK_MIN_MS	250
+#define FILE_MAX	(1u << 20)
 #define REASON_MAX	200
 #define TTL_MAX_S	1e9
 
@@ -80,6 +81,9 @@ has_files(const struct ca_context *c)
 			    "%.200s; name that file in connect.ca_config on "
 			    "every server, and run \"discoctl reload\"",
 			    o->file[i]);
+		else if (strlen(str_or(file_text(c, i), "")) > FILE_MAX)
+			return ca_task_fail(c->task, "%.200s has more than "
+			    "1 MiB of certificates", o->file[i]);
 	return true;
 }
 
