@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034 # The tests use the variables.
 # What the tests of the Vault CA provider share.  Source it after tests/lib.sh and
 # tests/mesh.sh.  Vault runs with TLS on the host $VAULT_NODE.
 . tests/interop/peers.sh

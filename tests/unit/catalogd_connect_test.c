@@ -13,8 +13,11 @@
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/ca/node_cert.h"
 #include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/http_client.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/snapshot/snapshot.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -822,11 +825,73 @@ START_TEST(who_is_behind_knows_another_ca_as_well)
 }
 END_TEST
 
+static const char *const vault[] = {
+	"Address", "http://vault.test", "Token", "secret", "RootPKIPath", "a",
+	"IntermediatePKIPath", "b"
+};
+
+START_TEST(a_secure_cluster_refuses_vault)
+{
+	struct world	 w;
+
+	setup_secure(&w);
+	ck_assert_str_eq(configure(&w, "vault", vault, NELEM(vault)),
+	    "could not initialize provider: " VAULT_NOT_SECURE);
+	world_clear(&w);
+}
+END_TEST
+
+static bool
+count_request(uint32_t id, const struct msg_fetch *m, void *arg)
+{
+	struct world	*w = arg;
+
+	(void)id;
+	ck_assert_str_eq(strmap_get(&m->headers, "X-Vault-Token"), "secret");
+	++*(size_t *)w->own;
+	ev_stop(w->ev);
+	return true;
+}
+
+START_TEST(a_silent_vault_delays_only_its_own_call)
+{
+	struct ca_config	 c = { .provider = S("vault"),
+				    .config = config(vault, NELEM(vault)) };
+	struct ca_change	 q = { .datacenter = DC, .config = &c };
+	struct server_call	*abandoned;
+	struct answer		 a, unused;
+	struct world		 w;
+	size_t			 requests = 0;
+
+	setup(&w);
+	w.own = &requests;
+	w.srv->env.fetch = count_request;
+	while (!level_reached(w.srv, VAULT_MINOR, NULL))
+		world_run(&w, 10);
+	begin(&w, "ConnectCA.ConfigurationSet", &ca_change_schema, &q, &a);
+	abandoned = begin(&w, "ConnectCA.ConfigurationSet", &ca_change_schema,
+	    &q, &unused);
+	world_until(&w, &requests, 2);
+	server_call_cancel(abandoned);
+	put_node(&w, "other", "10.0.0.9");
+	ck_assert(!a.there);
+	server_fetches_lost(w.srv);
+	await(&a);
+	ck_assert_str_eq(a.error, "error configuring provider: cannot reach "
+	    "Vault at http://vault.test: checkd exited during the request");
+	answer_clear(&a);
+	answer_clear(&unused);
+	free(c.config.p);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     leader_makes_a_ca, agent_gets_a_certificate, what_is_not_signed,
     an_agent_gets_no_name_of_another_host,
     a_secure_cluster_signs_for_agents_only_if_enabled,
-    a_ticket_gives_only_local_names,
+    a_ticket_gives_only_local_names, a_secure_cluster_refuses_vault,
+    a_silent_vault_delays_only_its_own_call,
     too_many_requests_at_once_are_refused,
     a_new_root_is_believed_by_who_knows_the_old_one,
     configurations_that_are_refused,

@@ -183,7 +183,8 @@ run(void *arg)
 	if (ca.provider != &vault_provider) {
 		ca_task_reset(u->task);
 		str_set(&u->sign_error, NULL);
-		finish(u, &ca, NULL, CHECK_MS);
+		report(u, &ca, NULL);
+		u->running = false;
 	} else if (!configured)
 		finish(u, &ca, r.error, CHECK_MS);
 	else if (change_in_progress(u->srv) || (ca.root == NULL &&
