@@ -283,7 +283,7 @@ issuer_with_key(const struct json *mapping)
 	return NULL;
 }
 
-/* Since version 1.11, Vault signs with a new issuer only if it is told to. */
+/* Since version 1.11, Vault uses a new issuer only once it is the default. */
 static bool
 vault_install_intermediate(const struct ca_context *c, const struct ca *ca)
 {
