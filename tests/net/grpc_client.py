@@ -137,7 +137,8 @@ def calls(target, admin, jwt, unbound, ca=None):
 
 def crowd(target):
     host, port = target.split(":")
-    conns = [socket.create_connection((host, int(port)), HANGS_S) for _ in range(2 * CONNS_PER_HOST)]
+    conns = [socket.create_connection((host, int(port)), HANGS_S)
+             for _ in range(2 * CONNS_PER_HOST)]
     served = sum(conn.recv(1) != b"" for conn in conns)
     same("an address has a limited number of connections", 0 < served <= CONNS_PER_HOST, True)
 
