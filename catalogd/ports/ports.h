@@ -79,7 +79,7 @@ uint64_t ports_version(const struct ports *, const char *id);
 void ports_restrict(const struct ports *, struct sidecar *,
     struct strs *problems);
 /*
- * Returns NULL if a sidecar of that service may serve its metrics at the address,
+ * Returns NULL if a sidecar of that service may serve metrics at the address,
  * or else a static reason.  Metrics own no port, and yield to every other use.
  */
 const char *ports_metrics_fault(const struct ports *, const char *service,

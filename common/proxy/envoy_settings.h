@@ -12,9 +12,9 @@
 #define SIDECAR_NO_METRICS	"its metrics are not served on %s: %s"
 
 /*
- * Sets the address and the labels of the sidecar's metrics, and adds a notice for
- * each setting that has no effect.  The tree is that of the proxy's Config, and
- * may be NULL.
+ * Sets the address and the labels of the sidecar's metrics, and adds a notice
+ * for each setting that has no effect.  The tree is that of the proxy's Config,
+ * and may be NULL.
  */
 void envoy_settings_describe(const struct proxy_config *,
     const struct json *config, struct sidecar *);

@@ -234,8 +234,8 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
  * The connections of a sidecar to one upstream, which it accepts at Address.
  * Without Upstream, they are those to its application at Address.  Failing means
  * that the cause of LastError persists, and Empty that there is no healthy
- * instance.  Broken means that no connection has worked since then.  ErrorService
- * and ErrorNode are those of the instance that LastError names, if any.
+ * instance.  Broken means that no connection has worked since that error.
+ * ErrorService and ErrorNode are those of the instance that it names, if any.
  */
 #define SIDECAR_PATH(F, T)						\
 	F(T, STR, , upstream, "Upstream", 0, NULL)			\
