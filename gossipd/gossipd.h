@@ -237,8 +237,8 @@ bool pool_take_line(struct pool *, enum say, const struct gaddr *);
  * False: there were too many.
  */
 bool pool_take_news(struct pool *);
-/* Is another server alive?  In the WAN pool, it must be a remote one. */
-bool pool_has_server(struct pool *);
+/* Counts other live servers up to max.  In the WAN pool, they must be remote. */
+unsigned pool_count_servers(struct pool *, unsigned max);
 
 /* pool_conditions.c */
 /* Sets the conditions that are true at this moment. */
@@ -326,7 +326,7 @@ void join_peer_gone(struct gossipd *, enum proc);
 /* gossipd_retry.c */
 void retry_start(struct gossipd *);
 void retry_stop(struct gossipd *);
-/* A server failed or left: a client that has none now looks for others. */
+/* A server failed or left: a node that has too few now looks for others. */
 void retry_server_gone(struct pool *);
 /* Somebody at that address knows this node, which knows nobody: joins him. */
 void retry_met(struct pool *, const struct gaddr *);

@@ -211,18 +211,24 @@ has_query(const struct strs *list)
 
 /*
  * Returns true if retry_join must go on although it has reached a member.  A
- * server reconnects to its lost peers anyway, but a cloud can name new ones.  A
- * server that bootstraps alone expects no other in its datacenter.
+ * name can be outdated, so a server goes on until it sees a majority of those
+ * that it expects.  One that bootstraps alone expects no other in its datacenter.
  */
 static bool
 needs_server(struct pool *p)
 {
 	const struct conf_agent	*a = &p->g->agent;
+	unsigned		 wanted;
 
-	if (consul_acts_as_server(a) && (!has_query(&p->retry_join.addrs) ||
-	    (a->bootstrap && !p->wan)))
-		return false;
-	return !pool_has_server(p);
+	if (!consul_acts_as_server(a))
+		wanted = 1;
+	else if (p->wan)
+		wanted = has_query(&p->retry_join.addrs);
+	else if (a->bootstrap_expect > 1)
+		wanted = (unsigned)(a->bootstrap_expect / 2);
+	else
+		wanted = !a->bootstrap;
+	return pool_count_servers(p, wanted) < wanted;
 }
 
 void
@@ -230,6 +236,9 @@ retry_server_gone(struct pool *p)
 {
 	struct retry	*r = &p->retry_join;
 
+	/* A server reconnects to its lost peers, but a cloud can name new ones. */
+	if (consul_acts_as_server(&p->g->agent) && !has_query(&r->addrs))
+		return;
 	if ((r->found || r->itself) && !ev_timer_pending(r->timer))
 		ev_timer_set(r->timer, r->interval_ms);
 }

@@ -83,7 +83,7 @@ static bool
 is_obsolete(struct pool *p, size_t origin)
 {
 	if (p->wan || origin == JOIN_CONFIGURED)
-		return pool_has_server(p);
+		return pool_count_servers(p, 1) > 0;
 	return swim_count_alive(serf_swim(p->serf)) > 0;
 }
 

@@ -63,19 +63,20 @@ pool_encrypted(const struct pool *p)
 	return keyring_count(p->ring) > 0;
 }
 
-bool
-pool_has_server(struct pool *p)
+unsigned
+pool_count_servers(struct pool *p, unsigned max)
 {
 	const struct serf_member	*m;
 	uint32_t			 i = 0;
+	unsigned			 n = 0;
 
-	while ((m = serf_member_next(p->serf, &i)) != NULL)
+	while (n < max && (m = serf_member_next(p->serf, &i)) != NULL)
 		if (m->status == MEMBER_ALIVE &&
 		    consul_valid_server(ident_meta(m->id)) &&
 		    m->id->num != swim_self(serf_swim(p->serf))->num &&
 		    (!p->wan || !tag_is(ident_meta(m->id), "dc", p->rules.dc)))
-			return true;
-	return false;
+			n++;
+	return n;
 }
 
 /* ---- the clock ---- */
