@@ -80,6 +80,15 @@ contact_free(struct contact *c)
 	free(c);
 }
 
+static struct contact *
+contact_find(const struct canvass *cv, const char *address)
+{
+	for (size_t i = 0; i < cv->n; i++)
+		if (strcmp(cv->contacts[i]->last.address, address) == 0)
+			return cv->contacts[i];
+	return NULL;
+}
+
 /* Returns NULL for this node, for an invalid address, or if the list is full. */
 static struct contact *
 contact_get(struct canvass *cv, const char *address)
@@ -87,9 +96,8 @@ contact_get(struct canvass *cv, const char *address)
 	struct sockaddr_storage	 ss;
 	struct contact		*c;
 
-	for (size_t i = 0; i < cv->n; i++)
-		if (strcmp(cv->contacts[i]->last.address, address) == 0)
-			return cv->contacts[i];
+	if ((c = contact_find(cv, address)) != NULL)
+		return c;
 	if (cv->n == NELEM(cv->contacts) || addr_parse(address, 0, &ss) == -1 ||
 	    strcmp(address, cv->own_address) == 0)
 		return NULL;
@@ -353,6 +361,14 @@ canvass_member(struct canvass *cv, const struct member *m)
 	c->disco = strmap_get(&m->tags, "disco") != NULL ||
 	    strmap_get(&m->tags, TAG_STANDBY) != NULL;
 	c->took_over = strmap_get(&m->tags, TAG_TAKEOVER) != NULL;
+}
+
+const char *
+canvass_identify(const struct canvass *cv, const char *address)
+{
+	const struct contact	*c = contact_find(cv, address);
+
+	return c != NULL ? c->id : NULL;
 }
 
 void

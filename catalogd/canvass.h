@@ -28,6 +28,8 @@ void canvass_free(struct canvass *);
 
 /* Adds or drops the address of a LAN member. This is the only use of gossip. */
 void canvass_member(struct canvass *, const struct member *);
+/* Returns the node ID of the live member at an RPC address, or NULL. */
+const char *canvass_identify(const struct canvass *, const char *address);
 /* Polls at once.  A log counts as examined only after a poll that begins now. */
 void canvass_refresh(struct canvass *);
 /* Polls ten times as often while there is no leader. */

@@ -149,7 +149,8 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 	case IMSG_CALL:
 		if (peer == PROC_RPCD && c->takeover != NULL)
 			takeover_on_call(c->takeover, l, m);
-		else
+		else if (peer != PROC_APID ||
+		    !takeover_deny_leader(c->takeover, l, m))
 			link_calls_start(c->calls, peer, l, m);
 		break;
 	case IMSG_VOTE:

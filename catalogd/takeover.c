@@ -135,10 +135,12 @@ note_wait(struct takeover *t, const struct takeover_decision *d)
 static void
 retire(struct takeover *t, const struct survey *s)
 {
-	for (size_t i = 0; i < s->npositions; i++)
-		if (s->position[i].consul &&
-		    tail_at(own_tail(t), s->position[i].address) == NULL)
-			voter_redirect(t->voter, s->position[i].address);
+	const struct follower_position	*p;
+
+	for (p = s->position; p < s->position + s->npositions; p++)
+		if (p->consul && follower_find_server(voter_state(t->voter),
+		    p->id, p->address) == NULL)
+			voter_redirect(t->voter, p->address);
 	voter_retire(t->voter);
 }
 
@@ -297,6 +299,14 @@ on_poll(void *arg)
 	canvass_refresh(t->canvass);
 }
 
+static const char *
+on_identify(const char *address, void *arg)
+{
+	const struct takeover	*t = arg;
+
+	return canvass_identify(t->canvass, address);
+}
+
 static uint64_t
 heartbeat_timeout(const struct catalogd *c)
 {
@@ -314,7 +324,7 @@ open_follower(struct takeover *t, char *err, size_t errlen)
 	struct voter_env	 env = {
 		.ev = c->ev, .id = c->conf.node_id, .address = address,
 		.timeout_ms = heartbeat_timeout(c), .dial = on_dial,
-		.poll = on_poll, .arg = t
+		.poll = on_poll, .identify = on_identify, .arg = t
 	};
 
 	rpc_addr_text(str_or(c->conf.advertise_addr, ""),
@@ -439,6 +449,40 @@ answer_stats(const struct takeover *t, struct ipc *link, uint32_t id)
 
 	voter_last_contact(t->voter, contact, sizeof(contact));
 	call_answer_schema(link, id, &raft_stats_schema, &stats);
+}
+
+static bool
+asks_for_own_leader(const struct takeover *t, const struct imsg *m)
+{
+	struct dc_request	 q;
+	struct msg_call		 head;
+	const uint8_t		*body;
+	size_t			 len;
+	bool			 asks = false;
+
+	if (call_read(m, &head, &body, &len) == -1)
+		return false;
+	if (strcmp(str_or(head.method, ""), "Status.Leader") == 0 &&
+	    schema_decode_all(&dc_request_schema, body, len, &q, NULL) == 0) {
+		asks = str_empty(q.datacenter) ||
+		    strcmp(q.datacenter, t->catalogd->conf.datacenter) == 0;
+		schema_clear(&dc_request_schema, &q);
+	}
+	schema_clear(&msg_call_schema, &head);
+	return asks;
+}
+
+bool
+takeover_deny_leader(const struct takeover *t, struct ipc *link,
+    const struct imsg *m)
+{
+	static const uint8_t	empty_string = 0xa0;
+
+	if (takeover_voter(t) == NULL || voter_knows_leader(t->voter) ||
+	    !asks_for_own_leader(t, m))
+		return false;
+	call_answer(link, m->id, &empty_string, sizeof(empty_string));
+	return true;
 }
 
 /* A follower that stops must not let another one rely on its log. */

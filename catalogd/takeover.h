@@ -23,6 +23,13 @@ void takeover_report(const struct takeover *);
 /* Returns NULL unless this server is a follower. */
 struct voter *takeover_voter(const struct takeover *);
 
+/*
+ * Readiness probes rely on a server to report only a leader that it hears.  If
+ * this call asks a follower for another, responds with none and returns true.
+ */
+bool takeover_deny_leader(const struct takeover *, struct ipc *,
+    const struct imsg *);
+
 /* Responds to a call from the network. */
 void takeover_on_call(struct takeover *, struct ipc *, const struct imsg *);
 

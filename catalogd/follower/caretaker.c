@@ -79,7 +79,7 @@ static void
 promote_heir(struct follower_core *f)
 {
 	const struct caretaker_peer	*heir = &f->caretaker.peer[0];
-	const struct raft_server	*s;
+	const struct raft_server	*s, *listed;
 	struct raft_server_vec		 servers = { 0 };
 	struct wbuf			 w;
 
@@ -89,7 +89,10 @@ promote_heir(struct follower_core *f)
 			(void)consul_servers_add(&servers, s->id, s->address,
 			    s->voter);
 	}
-	(void)consul_servers_add(&servers, heir->id, heir->address, true);
+	/* A new address may still be listed for another server. */
+	listed = tail_find(&f->log.tail, heir->id);
+	(void)consul_servers_add(&servers, heir->id,
+	    listed != NULL ? listed->address : heir->address, true);
 	wb_init(&w, 0);
 	consul_servers_encode(&servers, &w);
 	append_own(f, CONSUL_CONFIGURATION, &w);
@@ -133,15 +136,15 @@ static int
 rank(const struct follower_core *f, const struct follower_position *p)
 {
 	const struct consul_tail	*tail = &f->log.tail;
-	const struct raft_server	*s = tail_at(tail, p->address);
+	const struct raft_server	*s;
 
 	if (!p->consul)
 		return 0;
-	if (s != NULL && strcasecmp(s->id, f->id) != 0 &&
-	    (str_empty(p->id) || strcasecmp(s->id, p->id) == 0))
+	s = follower_find_server(f, p->id, p->address);
+	if (s != NULL && strcasecmp(s->id, f->id) != 0)
 		return s->voter ? 3 : 2;
 	return p->welcome && s == NULL && !str_empty(p->id) &&
-	    tail_find(tail, p->id) == NULL &&
+	    tail_at(tail, p->address) == NULL &&
 	    tail->servers.n < TAKEOVER_SERVERS_MAX;
 }
 
@@ -193,13 +196,33 @@ add_peer(struct follower_core *f, const char *id, const char *address,
 	(void)strlcpy(p->address, address, sizeof(p->address));
 }
 
+/*
+ * Returns a server's current address.  Returns NULL if another server has taken
+ * its last known one, because that server's vote would then count twice.
+ */
+static const char *
+locate(const struct follower_core *f, const struct raft_server *s,
+    const struct follower_position *p, size_t n)
+{
+	const struct follower_position	*at;
+
+	if ((at = follower_find_position(f, s, p, n)) != NULL)
+		return at->address;
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(p[i].address, s->address) == 0)
+			return NULL;
+	return strcmp(s->address, f->address) != 0 ? s->address : NULL;
+}
+
 static void
 stand(struct follower_core *f, const struct follower_position *heir,
-    uint64_t now)
+    const struct follower_position *p, size_t n, uint64_t now)
 {
 	const struct consul_tail	*tail = &f->log.tail;
-	const struct raft_server	*s, *own = tail_at(tail, heir->address);
+	const struct raft_server	*s, *own;
+	const char			*address;
 
+	own = follower_find_server(f, heir->id, heir->address);
 	follower_enter_term(f, f->log.term + 1);
 	f->log.vote = follower_vote_for(f->address);
 	f->role = FOLLOWER_CANDIDATE;
@@ -213,8 +236,9 @@ stand(struct follower_core *f, const struct follower_position *heir,
 	    heir->index);
 	for (size_t i = 0; i < tail->servers.n; i++) {
 		s = &tail->servers.item[i];
-		if (s->voter && s != own && strcasecmp(s->id, f->id) != 0)
-			add_peer(f, s->id, s->address, tail->index);
+		if (s->voter && s != own && strcasecmp(s->id, f->id) != 0 &&
+		    (address = locate(f, s, p, n)) != NULL)
+			add_peer(f, s->id, address, tail->index);
 	}
 	advance(f, now);
 }
@@ -243,7 +267,7 @@ caretaker_review(struct follower_core *f, const struct follower_position *p,
 		step_down(f, now);
 	else {
 		c->stand_ms = 0;
-		stand(f, heir, now);
+		stand(f, heir, p, n, now);
 	}
 }
 

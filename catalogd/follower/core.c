@@ -51,6 +51,24 @@ follower_compare(const struct follower_core *f, uint64_t term, uint64_t index)
 	return (index > own->index) - (index < own->index);
 }
 
+const struct raft_server *
+follower_find_server(const struct follower_core *f, const char *id,
+    const char *address)
+{
+	return str_empty(id) ? tail_at(&f->log.tail, address) :
+	    tail_find(&f->log.tail, id);
+}
+
+const struct follower_position *
+follower_find_position(const struct follower_core *f,
+    const struct raft_server *s, const struct follower_position *p, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (follower_find_server(f, p[i].id, p[i].address) == s)
+			return &p[i];
+	return NULL;
+}
+
 bool
 follower_hears_leader(const struct follower_core *f, uint64_t now, uint64_t ms)
 {
@@ -183,10 +201,9 @@ on_snapshot(struct follower_core *f, const struct consul_request *q,
 static bool
 is_eligible(const struct follower_core *f, const struct consul_request *q)
 {
-	const struct raft_server	*s = q->id[0] != '\0' ?
-					    tail_find(&f->log.tail, q->id) :
-					    tail_at(&f->log.tail, q->address);
+	const struct raft_server	*s;
 
+	s = follower_find_server(f, q->id, q->address);
 	return (s != NULL && s->voter) ||
 	    follower_compare(f, q->log_term, q->index) > 0;
 }
@@ -241,16 +258,15 @@ voters_have(const struct follower_core *f, const struct follower_position *p,
     size_t n, uint64_t term, uint64_t index)
 {
 	const struct raft_server	*s;
-	size_t				 k;
+	const struct follower_position	*at;
 
 	for (size_t i = 0; i < f->log.tail.servers.n; i++) {
 		s = &f->log.tail.servers.item[i];
 		if (!s->voter || strcasecmp(s->id, f->id) == 0)
 			continue;
-		for (k = 0; k < n && strcmp(p[k].address, s->address) != 0; k++)
-			continue;
-		if (k == n || p[k].term < term ||
-		    (p[k].term == term && p[k].index < index))
+		at = follower_find_position(f, s, p, n);
+		if (at == NULL || at->term < term ||
+		    (at->term == term && at->index < index))
 			return false;
 	}
 	return true;
@@ -293,7 +309,7 @@ follower_pick_successor(const struct follower_core *f,
 	const struct raft_server	*s;
 
 	for (size_t i = 0; i < n; i++) {
-		s = tail_at(&f->log.tail, p[i].address);
+		s = follower_find_server(f, p[i].id, p[i].address);
 		if (p[i].consul && s != NULL && s->voter &&
 		    strcmp(p[i].address, f->leader) != 0 &&
 		    follower_compare(f, p[i].term, p[i].index) >= 0)

@@ -152,6 +152,16 @@ void caretaker_response(struct follower_core *, const char *address,
 /* Fills in a request of that type from this server, in its current term. */
 void follower_make_request(const struct follower_core *, enum consul_rpc,
     struct consul_request *);
+/*
+ * Returns a server's entry in the configuration, or NULL.  The address counts
+ * only if the ID is unknown, because the server may have moved.
+ */
+const struct raft_server *follower_find_server(const struct follower_core *,
+    const char *id, const char *address);
+/* Returns what that server of the configuration has reported, or NULL. */
+const struct follower_position *follower_find_position(
+    const struct follower_core *, const struct raft_server *,
+    const struct follower_position *, size_t n);
 /* Returns the value that stands for a vote for the server at that address. */
 uint64_t follower_vote_for(const char *address);
 /* Returns Raft's order of a log against this one: -1 older, 0 or 1 newer. */

@@ -87,6 +87,20 @@ on_durable(void *arg)
 	proceed(f);
 }
 
+/* Consul 1.8 sends only its address, which may be newer than the log. */
+static void
+receive(struct voter *f, const struct consul_request *q,
+    struct consul_response *a)
+{
+	struct consul_request	 named = *q;
+	const char		*id;
+
+	if (q->type == CONSUL_VOTE && q->id[0] == '\0' &&
+	    (id = f->env.identify(q->address, f->env.arg)) != NULL)
+		(void)strlcpy(named.id, id, sizeof(named.id));
+	follower_core_receive(&f->core, &named, ev_now(f->env.ev), a);
+}
+
 static enum link_verdict
 on_request(const struct consul_request *q, struct consul_response *a, void *arg)
 {
@@ -103,7 +117,7 @@ on_request(const struct consul_request *q, struct consul_response *a, void *arg)
 		f->env.poll(f->env.arg);
 		return LINK_RELAY;
 	}
-	follower_core_receive(&f->core, q, ev_now(f->env.ev), a);
+	receive(f, q, a);
 	proceed(f);
 	return !busy && copy_disk_is_busy(f->disk) ? LINK_HOLD : LINK_RESPOND;
 }
@@ -321,8 +335,8 @@ put_configuration(struct strmap *m, const struct consul_tail *tail)
 	put_number(m, "raft.latest_configuration_index", tail->conf_index);
 }
 
-static bool
-knows_leader(const struct voter *f)
+bool
+voter_knows_leader(const struct voter *f)
 {
 	return follower_hears_leader(&f->core, ev_now(f->env.ev),
 	    f->core.timeout_ms);
@@ -331,10 +345,10 @@ knows_leader(const struct voter *f)
 void
 voter_metrics(const struct voter *f, struct strmap *m)
 {
-	put_number(m, "raft.has_leader", knows_leader(f));
+	put_number(m, "raft.has_leader", voter_knows_leader(f));
 	put_number(m, "raft.last_index", f->core.log.tail.index);
 	put_number(m, "server.isLeader", 0);
-	if (knows_leader(f))
+	if (voter_knows_leader(f))
 		return;
 	put_number(m, "autopilot.healthy", 0);
 	put_number(m, "autopilot.failure_tolerance", 0);
@@ -353,7 +367,7 @@ voter_stats(const struct voter *f, struct strmap *m)
 	strmap_put(m, "consul.bootstrap", "false");
 	strmap_put(m, "consul.leader", "false");
 	strmap_put(m, "consul.leader_addr",
-	    knows_leader(f) ? core->leader : "");
+	    voter_knows_leader(f) ? core->leader : "");
 	strmap_put(m, "raft.state", "Follower");
 	put_number(m, "raft.term", log->term);
 	put_number(m, "raft.last_log_index", log->tail.index);

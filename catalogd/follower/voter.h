@@ -19,6 +19,8 @@ struct voter_env {
 	void		 (*dial)(uint32_t id, const char *address, void *arg);
 	/* This asks for a voter_review() with new positions. */
 	void		 (*poll)(void *arg);
+	/* This returns the node ID that gossip has at an address, or NULL. */
+	const char	*(*identify)(const char *address, void *arg);
 	void		*arg;
 };
 
@@ -48,6 +50,8 @@ void voter_review(struct voter *, const struct follower_position *,
 void voter_redirect(struct voter *, const char *address);
 
 const struct follower_core *voter_state(const struct voter *);
+/* Returns true if a leader has been heard within the heartbeat timeout. */
+bool voter_knows_leader(const struct voter *);
 /* Returns the end of the log on disk. */
 const struct consul_tail *voter_tail(const struct voter *);
 /* Returns the errno value of the last write, or 0. */

@@ -140,7 +140,8 @@ find_consul(const struct votes *set, const struct view *v)
 	bool				 listed;
 
 	for (p = v->peers; p < v->peers + v->n; p++) {
-		listed = tail_at(log, p->address) != NULL;
+		listed = tail_at(log, p->address) != NULL ||
+		    tail_find(log, p->id) != NULL;
 		if ((p->kind == TAKEOVER_CONSUL && (listed || p->newcomer)) ||
 		    (p->kind == TAKEOVER_SILENT && listed && !p->gone))
 			return p->address;

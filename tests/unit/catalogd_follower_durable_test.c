@@ -20,6 +20,7 @@
 
 #define LEADER	"b:1"
 #define OTHER	"c:1"
+#define MOVED	"e:1"
 
 /* This is what a power cut must leave. */
 struct promise {
@@ -33,6 +34,7 @@ static struct {
 	int		 peer;		/* the leader's end */
 	uint32_t	 dial;
 	char		 dialed[16];
+	bool		 moved;
 } t;
 
 static void
@@ -47,6 +49,17 @@ static void
 on_poll(void *arg)
 {
 	(void)arg;
+}
+
+/* Gossip has the voter b at a new address, and the non-voter d at that of b. */
+static const char *
+on_identify(const char *address, void *arg)
+{
+	(void)arg;
+	if (!t.moved)
+		return NULL;
+	return strcmp(address, MOVED) == 0 ? "b" :
+	    strcmp(address, LEADER) == 0 ? "d" : NULL;
 }
 
 static int
@@ -67,7 +80,7 @@ open_voter(struct consul_copy *copy)
 	const struct voter_env	env = {
 		.ev = t.ev, .id = "a", .address = "a:1", .dir = t.dir,
 		.shown = t.dir, .timeout_ms = 3600000, .dial = on_dial,
-		.poll = on_poll
+		.poll = on_poll, .identify = on_identify
 	};
 	char			err[256] = "";
 
@@ -413,6 +426,58 @@ START_TEST(a_voter_that_is_ahead_is_not_awaited_for_ever)
 }
 END_TEST
 
+START_TEST(a_candidate_is_recognized_at_a_new_address)
+{
+	begin();
+	ck_assert(!vote(CONSUL_VOTE, MOVED, 2, 1, 1, false).ok);
+	t.moved = true;
+	ck_assert(!vote(CONSUL_VOTE, LEADER, 2, 1, 1, false).ok);
+	ck_assert(vote(CONSUL_VOTE, MOVED, 2, 1, 1, false).ok);
+	t.moved = false;
+	end();
+}
+END_TEST
+
+/* The heir b has moved.  Each row has the address at which c is asked. */
+static const struct {
+	const char			*own, *asked;
+	struct follower_position	 other;
+} moves[] = {
+	{ "a:1", "f:1", { "c", "f:1", NULL, 1, 1, false, false } },
+	{ "a:1", OTHER, { "d", "f:1", NULL, 1, 1, false, false } },
+	{ "a:1", NULL, { "d", OTHER, NULL, 1, 1, false, false } },
+	{ OTHER, NULL, { "d", "f:1", NULL, 1, 1, false, false } }
+};
+
+static void
+stand_after_move(size_t i)
+{
+	const struct follower_position	 p[] = {
+		{ "b", MOVED, NULL, 0, 0, true, false }, moves[i].other
+	};
+	struct follower_core		*f = xcalloc(1, sizeof(*f));
+	struct consul_copy		 copy = first_entry(0);
+	struct consul_request		 q;
+	struct wbuf			 room = { 0 };
+	uint64_t			 now = 1;
+
+	follower_core_init(f, "a", moves[i].own, 1000, &copy, 1);
+	while (f->role == FOLLOWER_FOLLOWING && now < 10000)
+		caretaker_review(f, p, NELEM(p), now += 100);
+	ck_assert_pstr_eq(caretaker_next(f, now, &q, &room), MOVED);
+	ck_assert_pstr_eq(caretaker_next(f, now, &q, &room), moves[i].asked);
+	wb_free(&room);
+	follower_core_clear(f);
+	free(f);
+}
+
+START_TEST(the_caretaker_asks_each_voter_where_it_is_now)
+{
+	for (size_t i = 0; i < NELEM(moves); i++)
+		stand_after_move(i);
+}
+END_TEST
+
 START_TEST(a_retired_follower_and_bad_input_get_no_answer)
 {
 	begin();
@@ -437,4 +502,6 @@ UNIT_MAIN("catalogd_follower_durable",
     timeout_now_is_passed_on_or_refused,
     a_leader_of_an_older_term_is_elected_again,
     a_voter_that_is_ahead_is_not_awaited_for_ever,
+    a_candidate_is_recognized_at_a_new_address,
+    the_caretaker_asks_each_voter_where_it_is_now,
     a_retired_follower_and_bad_input_get_no_answer)
