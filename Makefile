@@ -313,7 +313,7 @@ check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
 	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
 	SEED=$$(date +%s) mk/fuzz 1800
-	$(DEPS) clouds
+	$(DEPS) clouds kubernetes
 	SEED=$$(date +%s) tests/run $(BUILD) long
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
@@ -334,6 +334,8 @@ check-long: all $(SIM) deps-all users
 	RUNS=5000 CK_FORK=no $(BUILD)/tests/unit/catalogd_follower_sim_test
 	BUILD=$(BUILD) PARTS=all tests/interop/rolling
 	BUILD=$(BUILD) PARTS=all VOTERS=5 tests/interop/rolling
+	BUILD=$(BUILD) STEPS=all LEAVE=false tests/interop/pods
+	BUILD=$(BUILD) STEPS=all REPLICAS=5 tests/interop/pods
 	BUILD=$(BUILD) STOP=TERM LEADER=last tests/interop/rolling-vault
 	for i in 3 3 3 5 5 5; do BUILD=$(BUILD) SEED=$$(date +%s) VOTERS=$$i \
 	    tests/interop/rolling-faults || exit 1; done
