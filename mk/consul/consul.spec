@@ -5,6 +5,10 @@
 %global debug_package %{nil}
 %global _build_id_links none
 %global _binary_payload w6.gzdio
+# The package records neither the machine nor the time of its build.
+%global _buildhost disco
+%global use_source_date_epoch_as_buildtime 1
+%global clamp_mtime_to_source_date_epoch 1
 
 Name: consul
 # Consul's packages have no epoch, so "dnf upgrade" never prefers one of them.
@@ -29,12 +33,20 @@ touch %{buildroot}/etc/consul.d/consul.hcl %{buildroot}/etc/consul.d/consul.env
 
 # Lua scriptlets add no dependency.  arg[2] counts the versions that are installed afterwards.
 %post -p <lua>
-local action = tonumber(arg[2]) > 1 and "upgrade" or "install"
-assert(os.execute("/usr/lib/consul/setup " .. action))
+consul_step = tonumber(arg[2]) > 1 and "upgrade" or "install"
+assert(os.execute("/usr/lib/consul/setup " .. consul_step))
+
+%posttrans -p <lua>
+-- The old package's scripts have run by now.  All scriptlets share the global variables.
+if consul_step ~= "install" then
+	os.execute("/usr/lib/consul/setup restart")
+end
 
 %preun -p <lua>
 if tonumber(arg[2]) == 0 then
 	os.execute("/usr/lib/consul/setup remove")
+else
+	os.execute("grep -qF 'disco stands in for' /usr/bin/consul || /usr/lib/consul/setup yield")
 end
 
 %files

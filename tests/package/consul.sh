@@ -92,9 +92,38 @@ replaces() {
 	check "  and its environment" host "grep -qz DISCO_TEST=kept /proc/$(unit MainPID)/environ"
 }
 
+starts() { host "wc -l </run/starts; : >/run/starts"; }
+program() { host "grep -qF 'disco stands in' /proc/$(unit MainPID)/exe && echo disco || echo other"; }
+
+# switches TO-CONSUL TO-DISCO: the commands replace the packages with each other, while
+# disco's service runs.
+switches() {
+	host "mkdir -p /etc/systemd/system/consul.service.d; : >/run/starts
+	    printf '[Service]\nExecStartPre=+/bin/sh -c \"echo >>/run/starts\"\n' \
+	    >/etc/systemd/system/consul.service.d/count.conf; systemctl daemon-reload"
+	check "$1 goes back" host "$1"
+	check "  and restarts the service once" is 1 starts
+	check "  with Consul" is other program
+	check "$2 replaces a running Consul" host "$2"
+	check "  and restarts the service once" is 1 starts
+	check "  with disco" is disco program
+	host ": >/opt/consul/mdb"
+	check "with a fence, going back prints what to do" \
+	    says "Consul cannot start on /opt/consul" host "$1 2>&1"
+	check "  and does not restart the service" is 0 starts
+	check "  so disco still runs" is disco program
+	host "rm /opt/consul/mdb"
+	check "disco's package can be installed again" host "$2"
+	check "  and its program runs" host "[ /proc/$(unit MainPID)/exe -ef /usr/bin/consul ]"
+}
+
+# Consul's package restarts the service when another package replaces it.
+STAND_IN_RESTART='systemctl daemon-reload; systemctl try-restart consul'
 stand_in_files() { # DIRECTORY
-	mkdir -p "$1/etc/consul.d" "$1/opt/consul"
-	install -D /bin/true "$1/usr/bin/consul"
+	mkdir -p "$1/etc/consul.d" "$1/opt/consul" "$1/usr/lib/systemd/system"
+	install -D /bin/sleep "$1/usr/bin/consul"
+	printf '[Service]\nExecStart=/usr/bin/consul infinity\n' \
+	    >"$1/usr/lib/systemd/system/consul.service"
 	printf '# A comment.\ndata_dir = "/opt/consul"\n' >"$1/etc/consul.d/consul.hcl"
 	: >"$1/etc/consul.d/consul.env"
 }
