@@ -13,6 +13,7 @@
 ##   make repo            build a repository of make deb, or with AS of make packages
 ##   make image           build container images for this machine
 ##   make images          build them for every processor, from the static files
+##   make release         build all of these into build/release, with their sources
 ##   make html            render the manual into build/html
 ##   make clean           remove build/
 ##
@@ -144,7 +145,7 @@ CHECKS	 = $(addprefix check-,unit fuzz sim golden net interop fault lifecycle \
 
 .PHONY: all help quickstart check check-changed check-all $(CHECKS) check-long \
 	lint fuzz coverage tests-built objects program-objects install uninstall \
-	install-consul deb dist packages repo image images html \
+	install-consul deb dist packages repo image images release html \
 	clean deps-build deps-unit deps-test deps-all users
 all: $(PROGRAMS:%=$(BUILD)/bin/%)
 
@@ -446,6 +447,12 @@ image: all
 
 images: dist
 	for a in $(DIST_ARCHES); do mk/image $(BUILD) '$(DIST_AS)' $$a || exit 1; done
+
+release: dist
+	$(DEPS) rpm repo release
+	$(if $(STATIC_FILES),,for a in $(DIST_ARCHES); do mk/deb $(BUILD) $$a || exit 1; done)
+	DEBS=$(if $(STATIC_FILES),,$(BUILD)) mk/bundle $(or $(STATIC_FILES),$(BUILD)/static) \
+	    $(BUILD)/release '$(DIST_AS)' $(DIST_ARCHES)
 
 html:
 	$(DEPS) html
