@@ -118,6 +118,7 @@ switches() {
 }
 
 # Consul's package restarts the service when another package replaces it.
+# shellcheck disable=SC2034 # The tests use it.
 STAND_IN_RESTART='systemctl daemon-reload; systemctl try-restart consul'
 stand_in_files() { # DIRECTORY
 	mkdir -p "$1/etc/consul.d" "$1/opt/consul" "$1/usr/lib/systemd/system"
