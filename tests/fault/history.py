@@ -26,6 +26,7 @@ REGISTERS = 4       # keys that clients fight for
 EPOCH_S = 5         # then others, so that histories stay short
 TIMEOUT_S = 9       # above what a server holds a call
 THINK_S = float(os.environ.get("THINK_S", 0.04))    # between two operations
+STALE_EVERY_S = 0.2
 LOCKS = 3
 TTL_S, DELAY_S = 4, 1
 SESSION_NODE = "anchor"     # the caller registers it
@@ -118,8 +119,18 @@ def read(client, write, key, mode):
     return value, index
 
 
+def register_key(rng):
+    return "reg/%d/%d" % (now() // (EPOCH_S * 10**9), rng.randrange(REGISTERS))
+
+
+def stale_reads(rng, client, write, name):
+    """Keeps reading on a node that is cut off, where the other clients wait for a leader."""
+    read(client, write, register_key(rng), "stale")
+    time.sleep(STALE_EVERY_S)
+
+
 def registers(rng, client, write, name):
-    key = "reg/%d/%d" % (now() // (EPOCH_S * 10**9), rng.randrange(REGISTERS))
+    key = register_key(rng)
     dice = rng.random()
     time.sleep(THINK_S * 2 * rng.random())
     if dice < 0.35:
@@ -293,6 +304,7 @@ def main(argv):
         r.spawn(registers, "registers", i)
     r.spawn(writes, "writes", 2)
     r.spawn(locks, "locks", 3)
+    r.spawn(stale_reads, "registers", 5)
     if len(argv) > 4:
         r.spawn(dns(argv[4], sorted(argv[5].split(","))), "dns", 4)
     for t in r.threads:
