@@ -75,7 +75,7 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Catalog.ServiceNodes", "{\"ServiceName\":\"web-unseen\"}" },
 	{ "Catalog.NodeServices", "{\"Node\":\"n-unseen\"}" },
 	{ "Catalog.NodeServiceList", "{\"Node\":\"n-unseen\"}" },
-	{ "Catalog.GatewayServices", "{\"ServiceName\":\"consul\"}" },
+	{ "Catalog.GatewayServices", "{\"ServiceName\":\"web-unseen\"}" },
 	{ "Health.ServiceNodes", "{\"ServiceName\":\"web-unseen\"}" },
 	{ "Health.ServiceChecks", "{\"ServiceName\":\"web-unseen\"}" },
 	{ "Health.NodeChecks", "{\"Node\":\"n-unseen\"}" },

@@ -10,6 +10,7 @@
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/store/store_config.h"
 #include "catalogd/store/template.h"
 #include "common/entries/config_entry.h"
 #include "common/schema/walk.h"
@@ -443,7 +444,8 @@ see_whole_result(const struct server_call *c)
 		return see_all(acl, ACL_SERVICE, NULL);
 	case METHOD_catalog_gateway_services:
 		return str_equal(service->service_name, "consul") ||
-		    see_all(acl, ACL_SERVICE, NULL);
+		    store_config_next(c->srv->store, KIND_INGRESS,
+		    NULL) == NULL || see_all(acl, ACL_SERVICE, NULL);
 	case METHOD_catalog_service_nodes:
 	case METHOD_health_service_nodes:
 	case METHOD_service_index:

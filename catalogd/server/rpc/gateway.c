@@ -244,6 +244,16 @@ is_placeholder(const struct server *srv, const struct service_request *q)
 	    store_config(srv->store, KIND_INGRESS, SERVERS) == NULL;
 }
 
+/*
+ * A cluster without gateways needs no permission for the empty list.  Any entry
+ * counts, because a denial must not reveal which names exist.
+ */
+static bool
+has_gateways(const struct server *srv)
+{
+	return store_config_next(srv->store, KIND_INGRESS, NULL) != NULL;
+}
+
 static void
 catalog_gateway_services_depends(struct server *srv, const void *req,
     struct depends *d)
@@ -252,6 +262,9 @@ catalog_gateway_services_depends(struct server *srv, const void *req,
 
 	d->index = is_placeholder(srv, q) ? 1 : store_config_index(srv->store);
 	depends_on(d, WATCH_CONFIG_NAME, q->service_name);
+	/* The first entry wakes the call, which is then authorized again. */
+	if (!has_gateways(srv))
+		depends_on(d, WATCH_CONFIG_KIND, KIND_INGRESS);
 	if (!entry_names(store_config(srv->store, KIND_INGRESS,
 	    q->service_name), WILDCARD))
 		return;
@@ -267,8 +280,9 @@ judge_services(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct service_request *q = req;
 
-	return is_placeholder(srv, q) || config_may(srv, acl, ACL_SERVICE,
-	    MAY_READ, KIND_INGRESS, q->service_name, r);
+	return !has_gateways(srv) || is_placeholder(srv, q) ||
+	    config_may(srv, acl, ACL_SERVICE, MAY_READ, KIND_INGRESS,
+	    q->service_name, r);
 }
 
 READ_METHOD(catalog_gateway_services, .judge = judge_services)
