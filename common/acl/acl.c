@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "common/acl/index.h"
+#include "common/acl/mesh_rule.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"
 
@@ -281,6 +282,17 @@ acl_reads_prefix(const struct acl *a, enum acl_resource resource,
 	return allowed;
 }
 
+bool
+acl_has_mesh_write(const struct acl *a)
+{
+	struct acl_grants have = { 0 };
+
+	for (size_t i = 0; i < a->nparts; i++)
+		acl_grants_merge(&have,
+		    (struct acl_grants){ .policy = a->part[i].rules->mesh });
+	return have.policy.level == LEVEL_WRITE;
+}
+
 /* ---- telling ---- */
 
 static const char *
@@ -343,7 +355,7 @@ rules_equal(const struct acl_rules *a, const struct acl_rules *b)
 
 	if (a == b)
 		return true;
-	if (a->n != b->n)
+	if (a->n != b->n || !grant_equal(a->mesh, b->mesh))
 		return false;
 	for (i = 0; i < a->n; i++) {
 		x = &a->rule[i];

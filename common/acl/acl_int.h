@@ -37,6 +37,7 @@ struct acl_rules {
 	unsigned		 refs;
 	size_t			 n;
 	struct acl_rule		*rule;
+	struct acl_grant	 mesh;		/* see mesh_rule.h */
 	struct acl_index	*index;		/* NULL until a token has them */
 	struct acl_member	*member;	/* of a cache, or NULL */
 };

@@ -430,6 +430,21 @@ add_said(struct acl_rules *r, const struct said *s, enum acl_syntax syntax)
 	return NULL;
 }
 
+/* Stored policies may have any value here, so an invalid one is ignored. */
+static struct acl_grant
+read_mesh(const struct text_node *root)
+{
+	struct reader		 r = { 0 };
+	struct acl_grant	 g = { 0 };
+	char			*text = NULL;
+
+	if (read_field(&r, root, "mesh", "root.mesh", &text) && text != NULL)
+		g = grant_of(text);
+	free(text);
+	free(r.why);
+	return g;
+}
+
 static void
 reader_clear(struct reader *r)
 {
@@ -454,6 +469,8 @@ acl_rules_parse(const char *text, enum acl_syntax syntax, char **why)
 
 	if (text_parse(&t, text, strlen(text), &reader.why) == 0) {
 		(void)read_all(&reader, t.root, syntax);
+		if (syntax != ACL_SYNTAX_OLD)
+			r->mesh = read_mesh(t.root);
 		text_clear(&t);
 	}
 	if (reader.why != NULL)
@@ -570,12 +587,13 @@ has_odd_level(const char *text, enum acl_syntax syntax)
 {
 	struct acl_rules	*r;
 	char			*why = NULL;
-	bool			 odd = false;
+	bool			 odd;
 
 	if ((r = acl_rules_parse(text, syntax, &why)) == NULL) {
 		free(why);
 		return false;
 	}
+	odd = r->mesh.odd;
 	for (size_t i = 0; i < r->n && !odd; i++)
 		odd = r->rule[i].grant.odd || r->rule[i].intentions.odd;
 	acl_rules_drop(r);

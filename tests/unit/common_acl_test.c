@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/acl/acl.h"
+#include "common/acl/mesh_rule.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
@@ -706,7 +707,44 @@ START_TEST(several_policies_decide_as_one_with_all_their_rules)
 }
 END_TEST
 
+static bool
+writes_mesh(const char *first, const char *second)
+{
+	struct acl	*a = token(ACL_DEFAULT_DENY,
+			    (const char *const []){ first, second, NULL });
+	const bool	 writes = acl_has_mesh_write(a);
+
+	ck_assert_str_eq(may(a, ACL_OPERATOR, NULL), "---");
+	acl_drop(a);
+	return writes;
+}
+
+START_TEST(mesh_rule_follows_precedence_and_is_never_an_error)
+{
+	static const char *const others[] = {
+		"", "mesh = \"read\"", "mesh = \"list\"", "mesh = \"all\"",
+		"mesh = true", "mesh { policy = \"write\" }",
+		"mesh \"a\" { policy = \"write\" }", "peering = \"write\""
+	};
+	const char	*write = "mesh = \"write\"", *deny = "mesh = \"deny\"";
+	struct acl	*a = denied_but(write), *b = denied_but(deny);
+
+	for (size_t i = 0; i < NELEM(others); i++) {
+		ck_assert(!writes_mesh(others[i], NULL));
+		ck_assert(writes_mesh(others[i], write));
+		ck_assert(writes_mesh(write, others[i]));
+	}
+	ck_assert(writes_mesh("{\"mesh\": \"write\"}", NULL));
+	ck_assert(!writes_mesh(write, deny));
+	ck_assert(!writes_mesh(deny, write));
+	ck_assert(!acl_equal(a, b));
+	acl_drop(a);
+	acl_drop(b);
+}
+END_TEST
+
 UNIT_MAIN("common_acl",
+    mesh_rule_follows_precedence_and_is_never_an_error,
     several_policies_decide_as_one_with_all_their_rules,
     exact_rule_decides_before_the_longest_prefix,
     of_several_policies_deny_wins_then_write_then_list,

@@ -12,6 +12,7 @@
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/json.h"
+#include "common/acl/mesh_rule.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_validate.h"
 #include "common/privsep/log_budget.h"
@@ -254,7 +255,8 @@ judge_write(struct server *srv, const struct acl *acl, const void *req,
 	if (!decode_entry(req, &e, r))
 		return false;
 	resource = guards[config_kind(e.kind)->guard].write;
-	allowed = config_may(srv, acl, resource, MAY_WRITE, e.kind, e.name, r) &&
+	allowed = ((config_is(&e, KIND_INGRESS) && acl_has_mesh_write(acl)) ||
+	    config_may(srv, acl, resource, MAY_WRITE, e.kind, e.name, r)) &&
 	    may_read_targets(acl, &e, r);
 	schema_clear(&config_entry_schema, &e);
 	return allowed;
