@@ -126,6 +126,27 @@ restore(const struct redirect *r, const char *saved4, const char *saved6)
 	return why;
 }
 
+/*
+ * Returns the NAT rules of IPv6, which the caller frees, or NULL if the host
+ * lacks IPv6 or ip6tables.
+ */
+static char *
+save_ipv6(void)
+{
+	char *saved, *why;
+
+	if (access("/proc/sys/net/ipv6", F_OK) == -1)
+		return NULL;
+	if ((why = run("ip6tables-save", save_options, "", &saved)) == NULL)
+		return saved;
+	fprintf(stderr, "Warning: inbound IPv6 bypasses the sidecar and its "
+	    "intentions, and MeshDestinationsOnly cannot block IPv6: %s\n",
+	    why);
+	free(why);
+	free(saved);
+	return NULL;
+}
+
 /* Only MeshDestinationsOnly needs these rules, and the sidecar warns then. */
 static void
 add_ipv6_filter(const struct redirect *r)
@@ -165,19 +186,18 @@ enter(const char *netns)
 char *
 redirect_apply(const struct redirect *r, const char *netns)
 {
-	const bool	 has_ipv6 = access("/proc/sys/net/ipv6", F_OK) == 0;
-	char		*saved4 = NULL, *saved6 = NULL;
-	char		*why = redirect_fault(r);
+	char	*saved4 = NULL, *saved6 = NULL;
+	char	*why = redirect_fault(r);
 
 	if (why == NULL && !str_empty(netns))
 		why = enter(netns);
 	if (why == NULL)
 		why = run("iptables-save", save_options, "", &saved4);
-	if (why == NULL && has_ipv6)
-		why = run("ip6tables-save", save_options, "", &saved6);
-	if (why == NULL)
+	if (why == NULL) {
+		saved6 = save_ipv6();
 		why = restore(r, saved4, saved6);
-	if (why == NULL && has_ipv6)
+	}
+	if (why == NULL && saved6 != NULL)
 		add_ipv6_filter(r);
 	free(saved4);
 	free(saved6);
