@@ -241,10 +241,10 @@ unary_find(const char *path)
 }
 
 enum grpc_status
-grpc_method_route(const struct apid *a, const char *ip, const char *path,
+grpc_method_route(bool served, const char *ip, const char *path,
     const char **message)
 {
-	if (a->http.grpc && unary_find(path) != NULL)
+	if (served && unary_find(path) != NULL)
 		return GRPC_OK;
 	for (size_t i = 0; i < NELEM(sidecar_calls); i++)
 		if (strncmp(path, sidecar_calls[i].prefix,
@@ -256,9 +256,9 @@ grpc_method_route(const struct apid *a, const char *ip, const char *path,
 			    "Dataplane and injected pods do not work";
 			return GRPC_UNIMPLEMENTED;
 		}
-	*message = a->http.grpc ? "disco serves only "
+	*message = served ? "disco serves only "
 	    "GetSupportedDataplaneFeatures, Login and Logout on this port" :
-	    "only disco's servers serve gRPC";
+	    "this port is only for sidecars; call a gRPC port of a server";
 	return GRPC_UNIMPLEMENTED;
 }
 

@@ -8,8 +8,11 @@
 #include "apid/http/context.h"
 #include "common/grpc/grpc.h"
 
-/* The route() of grpc_ops, for a client with that IP address. */
-enum grpc_status grpc_method_route(const struct apid *, const char *ip,
+/*
+ * The route() of grpc_ops, for a client with that IP address.  If `served` is
+ * false, the port is only for sidecars, and every call is refused.
+ */
+enum grpc_status grpc_method_route(bool served, const char *ip,
     const char *path, const char **message);
 /* The open(), read() and close() of grpc_ops. */
 void *grpc_method_open(struct apid *, const char *ip, struct grpc_call *,

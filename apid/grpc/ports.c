@@ -90,7 +90,8 @@ on_route(const char *path, const char **message, void *arg)
 {
 	struct conn	*c = arg;
 
-	return grpc_method_route(c->all->apid, c->ip, path, message);
+	return grpc_method_route(c->all->apid->http.grpc ||
+	    stream_is_secure(c->socket.stream), c->ip, path, message);
 }
 
 static void *
@@ -321,7 +322,7 @@ grpc_ports_configure(struct grpc_ports *all, struct conf_tls *t)
 void
 grpc_ports_report(const struct grpc_ports *all, struct loop_report *report)
 {
-	if (all->nports > 0 && all->apid->http.grpc)
+	if (all->nports > 0 && (all->apid->http.grpc || all->keys != NULL))
 		loop_report_limit(report, "grpc_connections", all->nconns,
 		    all->conns_max, all->refused);
 }

@@ -636,7 +636,7 @@ addr_listeners(const struct values *v, const struct config_env *env,
 	if (p->line.n == 0)
 		find_clashes(v, c, p);
 	/* These come last, and yield to any other use of their port. */
-	if (v_bool(v, KEY_SERVER) && !v_bool(v, KEY_SIDECAR_API))
+	if (c->http.grpc && !v_bool(v, KEY_SIDECAR_API))
 		grpc_listeners(v, env, c, SOCK_GRPC_TCP);
 	if (v_bool(v, KEY_SERVER) && !c->grpc_tls_unusable)
 		grpc_listeners(v, env, c, SOCK_GRPC_TLS);

@@ -209,6 +209,31 @@ apply_sources(const struct flags *f, struct sources *s, struct values *v,
 	sources_clear(s);
 }
 
+/*
+ * Before 0.8, -grpc-tls-port set ports.grpc, which Nomad reads and on which
+ * connect.sidecar_api listens.  It still does, unless a server has a plain port
+ * for gRPC alone.  A port that is set here never serves gRPC without TLS.
+ */
+static void
+grpc_tls_flag_for_sidecars(const struct flags *f, struct values *v,
+    struct problems *p)
+{
+	const struct flag_value *last = NULL;
+
+	for (size_t i = 0; i < f->nval; i++)
+		if (f->val[i].key == KEY_PORT_GRPC ||
+		    f->val[i].key == KEY_PORT_GRPC_TLS)
+			last = &f->val[i];
+	if (last == NULL || last->key != KEY_PORT_GRPC_TLS || p->line.n > 0)
+		return;
+	/* -hcl takes precedence over the options. */
+	if (strncmp(str_or(v_where(v, KEY_PORT_GRPC), ""), "-hcl", 4) == 0)
+		return;
+	if (!v_bool(v, KEY_SERVER) || v_bool(v, KEY_SIDECAR_API) ||
+	    v_num(v, KEY_PORT_GRPC) <= 0)
+		values_text(v, KEY_PORT_GRPC, last->text, GRPC_TLS_FLAG, p);
+}
+
 static void
 read_all(const struct flags *f, struct values *v, struct defs *d,
     struct config *c, struct problems *p)
@@ -232,6 +257,7 @@ read_all(const struct flags *f, struct values *v, struct defs *d,
 	for (i = 0; i < f->hcl.n; i++)
 		sources_insert(&s, s.n, f->hcl.item[i], SYNTAX_HCL, "-hcl", p);
 	apply_sources(f, &s, v, d, warnings, p);
+	grpc_tls_flag_for_sidecars(f, v, p);
 	if (!f->dev)
 		image_data_dir(v, warnings, p);
 }

@@ -53,8 +53,8 @@
 	    "stay in the foreground and log to the terminal")		\
 	F("grpc-port", " port", PORT_GRPC,				\
 	    "port for gRPC and connect.sidecar_api")			\
-	F("grpc-tls-port", " port", PORT_GRPC,				\
-	    "the same as -grpc-port")					\
+	F("grpc-tls-port", " port", PORT_GRPC_TLS,			\
+	    "port for gRPC with TLS")					\
 	F("http-port", " port", PORT_HTTP, "port for the HTTP API")	\
 	F("https-port", " port", PORT_HTTPS,				\
 	    "port for the HTTPS API; -1 disables it")			\

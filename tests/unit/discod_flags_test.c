@@ -155,7 +155,7 @@ static const struct { const char *options, *shown; } options[] = {
 	{ "-encrypt AAAAAAAAAAAAAAAAAAAAAA==", "{" },	/* never shown */
 	{ "-f", "\"foreground\": true" },
 	{ "-grpc-port 7", "\"grpc\": 7," },
-	{ "-grpc-tls-port 7", "\"grpc\": 7," },
+	{ "-grpc-tls-port 7", "\"grpc_tls\": 7," },
 	{ "-http-port 7", "\"http\": 7," },
 	{ "-https-port -1", "\"https\": -1," },
 	{ "-join a -join b", "\"start_join\": [\n        \"a\",\n        \"b\"" },
