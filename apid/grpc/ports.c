@@ -29,7 +29,8 @@
 #define FIRST_BYTES_MS	5000	/* after which a shared port assumes HTTP/1 */
 #define HANDSHAKE_MS	30000
 #define IDLE_MS		300000	/* without a call; clients poll each minute */
-#define PREFACE		"PRI "
+#define PREFACE		"PRI "	/* of HTTP/2; a PUT has the same first byte */
+#define PREFACE_LEN	4
 
 struct port {
 	struct grpc_ports	*all;
@@ -172,9 +173,17 @@ conn_start(struct conn *c, bool tls)
 
 /* ---- the port that sidecars share ---- */
 
+/* The socket is readable only with that many bytes, or at its end. */
+static void
+set_low_water(int fd, int bytes)
+{
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
+}
+
 static void
 choose_protocol(struct conn *c, bool grpc)
 {
+	set_low_water(c->fd, 1);
 	ev_io_free(c->first_bytes);
 	ev_timer_free(c->silence);
 	if (grpc) {
@@ -185,18 +194,17 @@ choose_protocol(struct conn *c, bool grpc)
 	conn_free(c);
 }
 
-/* A sidecar sends only GET, so even one byte of the preface decides. */
 static void
 on_first_bytes(struct ev_io *io, int fd, int events, void *arg)
 {
-	char	start[sizeof(PREFACE) - 1];
+	char	start[PREFACE_LEN];
 	ssize_t	n = recv(fd, start, sizeof(start), MSG_PEEK);
 
 	(void)io;
 	(void)events;
 	if (n != -1 || (errno != EAGAIN && errno != EINTR))
-		choose_protocol(arg, n > 0 &&
-		    memcmp(start, PREFACE, (size_t)n) == 0);
+		choose_protocol(arg, n == PREFACE_LEN &&
+		    memcmp(start, PREFACE, PREFACE_LEN) == 0);
 }
 
 static void
@@ -210,6 +218,7 @@ await_first_bytes(struct conn *c)
 {
 	struct ev	*ev = c->all->apid->ev;
 
+	set_low_water(c->fd, PREFACE_LEN);
 	c->first_bytes = ev_io_new(ev, c->fd, on_first_bytes, c);
 	ev_io_set(c->first_bytes, EV_READ);
 	c->silence = ev_timer_new(ev, on_silence, c);

@@ -4,12 +4,14 @@ A client of the gRPC ports, made of the real gRPC and protobuf libraries.
     grpc_client.py features TARGET TOKEN [CA [CERTIFICATE]]   prints the status of one call
     grpc_client.py calls TARGET TOKEN JWT UNBOUND-JWT [CA]    checks all methods
     grpc_client.py crowd TARGET                               checks the limit on connections
+    grpc_client.py split TARGET                               checks a first byte that comes alone
 """
 import json
 import os
 import pathlib
 import socket
 import sys
+import time
 import urllib.request
 
 import grpc
@@ -143,9 +145,24 @@ def crowd(target):
     same("an address has a limited number of connections", 0 < served <= CONNS_PER_HOST, True)
 
 
+def split(target):
+    def response(request):
+        host, port = target.split(":")
+        with socket.create_connection((host, int(port)), HANGS_S) as conn:
+            conn.sendall(request[:1])
+            time.sleep(.3)
+            conn.sendall(request[1:])
+            return conn.recv(5)
+    same("a PUT whose first byte comes alone is HTTP",
+         response(b"PUT /v1/disco/sidecar-report HTTP/1.1\r\nHost: a\r\n\r\n"), b"HTTP/")
+    same("such a preface gets the SETTINGS of HTTP/2",
+         response(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")[3:4], b"\4")
+
+
 def features(target, token, *tls):
     print(call(connect(target, *tls), FEATURES, token=token)[0])
 
 
 if __name__ == "__main__":
-    {"features": features, "calls": calls, "crowd": crowd}[sys.argv[1]](*sys.argv[2:])
+    {"features": features, "calls": calls, "crowd": crowd,
+     "split": split}[sys.argv[1]](*sys.argv[2:])
