@@ -311,7 +311,11 @@ static const struct store_feature several_ports = { 6,
     "services with several ports", "register them with one port" };
 static const struct store_feature session_checks = { LEVEL_SESSION_CHECKS,
     "checks that follow a session", "deregister them" };
-/* Older versions store these too, but logins with them fail. */
+/*
+ * Older versions store these too, but logins with them fail.  Writing one
+ * raises the minimum.  Without that, they all date from Consul, and a downgrade
+ * only undoes the upgrade.
+ */
 static const struct store_feature kubernetes_methods = { 8,
     "auth methods of the type kubernetes", "move their users to another auth "
     "method, and delete them" };
@@ -348,7 +352,8 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 	if (session_checks.since > level)
 		store_each_check(s, NULL, visit_session_check, &x);
 	x.feature = &kubernetes_methods;
-	if (kubernetes_methods.since > level)
+	if (kubernetes_methods.since > level &&
+	    s->level.minimum >= kubernetes_methods.since)
 		store_each_acl_auth_method(s, visit_kubernetes, &x);
 	x.feature = &transparent_sidecars;
 	if (transparent_sidecars.since > level && store_virtual_enabled(s))
