@@ -80,13 +80,13 @@ on_poll(void *arg)
 	const bool		 acls = p->cfg.catalog.acl.enabled;
 
 	if (moves || acls)
-		config_ifaces_read(&ifaces);
+		ifaces_read(&ifaces);
 	for (unsigned i = 0; moves && i < OWN_ADDRESSES; i++)
 		poll_address(p, &ifaces, (enum own_address)i);
 	if (acls && p->phase == SUITE_RUNNING &&
 	    config_add_host_addresses(&p->cfg, &ifaces))
 		kids_send_conf(p);
-	config_ifaces_clear(&ifaces);
+	ifaces_clear(&ifaces);
 	ev_timer_set(p->address_watch->timer, POLL_MS);
 }
 

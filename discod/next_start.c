@@ -14,8 +14,8 @@
 #include "common/base/service_options.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discod/config/compare.h"
-#include "discod/config/sockaddr.h"
 #include "discod/listen.h"
 #include "discod/next_start.h"
 
@@ -282,10 +282,10 @@ input_stamp(const struct parent *p)
 	free(state);
 	(void)gethostname(host, sizeof(host) - 1);
 	stamp = stamp_text(stamp, host);
-	config_ifaces_read(&ifs);
+	ifaces_read(&ifs);
 	for (size_t i = 0; i < ifs.n; i++)
 		stamp = stamp_text(stamp + ifs.item[i].gateway, ifs.item[i].ip);
-	config_ifaces_clear(&ifs);
+	ifaces_clear(&ifs);
 	return stamp;
 }
 

@@ -10,8 +10,8 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discod/config/cert_check.h"
-#include "discod/config/sockaddr.h"
 #include "discod/host.h"
 #include "discod/next_start.h"
 #include "discod/self_check.h"
@@ -47,14 +47,14 @@ check_address(struct parent *p)
 	struct iface_vec	 ifs = { 0 };
 	const char		*ip = p->cfg.agent.advertise_addr;
 
-	config_ifaces_read(&ifs);
+	ifaces_read(&ifs);
 	if (ifs.n > 0 && address_move_is_lost(&p->advertised, &ifs, ip))
 		condition_set(CONDITION_ADDRESS_LOST, ip, "The interface %s "
 		    "had this address, and no interface has it now.",
 		    p->advertised.iface);
 	else
 		condition_clear(CONDITION_ADDRESS_LOST, NULL);
-	config_ifaces_clear(&ifs);
+	ifaces_clear(&ifs);
 }
 
 /* ---- the configuration ---- */
@@ -65,13 +65,13 @@ check_exposure(const struct config *cfg)
 	struct iface_vec	ifs = { 0 };
 	struct strs		public = { 0 }, api = { 0 };
 
-	config_ifaces_read(&ifs);
+	ifaces_read(&ifs);
 	config_exposure(cfg, &ifs, &public, &api);
 	set_lines(CONDITION_PUBLIC_WITHOUT_SECURITY, &public);
 	set_lines(CONDITION_API_OPEN, &api);
 	strs_clear(&public);
 	strs_clear(&api);
-	config_ifaces_clear(&ifs);
+	ifaces_clear(&ifs);
 }
 
 static void

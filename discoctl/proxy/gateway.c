@@ -11,6 +11,7 @@
 #include "common/proxy/gateway.h"
 #include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discoctl/proxy/gateway.h"
 
 #define DEFAULT_PORT		443
@@ -23,29 +24,54 @@ struct addresses {
 	struct service_address_map	bound;
 };
 
+/* Returns a text that the caller frees, or NULL after printing an error. */
+static char *
+expand_host(const char *option, const char *given)
+{
+	struct iface_vec	 ifaces = { 0 };
+	char			*text, *why = NULL;
+
+	if (strstr(given, "{{") == NULL)
+		return xstrdup(given);
+	ifaces_read(&ifaces);
+	text = template_expand(given, &ifaces, &why);
+	ifaces_clear(&ifaces);
+	/* Without a host, the gateway would listen on all addresses. */
+	if (text != NULL && (strchr(text, ' ') != NULL || *text == '\0' ||
+	    (*text == ':' && text[1] != ':')))
+		str_set(&text, NULL);
+	if (text == NULL)
+		fprintf(stderr, "Invalid -%s \"%s\": %s\n", option, given,
+		    str_or(why, "the template must yield exactly one address"));
+	free(why);
+	return text;
+}
+
 /* Parses "[HOST][:PORT]".  Returns false after printing an error. */
 static bool
-parse_address(const char *option, const char *text, struct service_address *at)
+parse_address(const char *option, const char *given, struct service_address *at)
 {
-	char	 host[256] = "";
+	char	 host[256] = "", *text = expand_host(option, given);
 	int	 port = 0;
-	bool	 valid = strstr(text, "{{") == NULL;
+	bool	 valid = true;
 
+	if (text == NULL)
+		return false;
 	if (*text == ':' && text[1] != ':') {
 		char *full;
 
 		xasprintf(&full, "0.0.0.0%s", text);
-		valid &= hostport_split(full, host, sizeof(host), &port) == 0;
+		valid = hostport_split(full, host, sizeof(host), &port) == 0;
 		*host = '\0';
 		free(full);
 	} else if (*text != '\0')
-		valid &= hostport_split(text, host, sizeof(host), &port) == 0;
+		valid = hostport_split(text, host, sizeof(host), &port) == 0;
 	at->address = xstrdup(host);
 	at->port = port > 0 ? port : DEFAULT_PORT;
 	if (!valid)
 		fprintf(stderr, "Invalid -%s \"%s\": use an address and a "
-		    "port, such as 10.0.0.1:8443, without a template\n",
-		    option, text);
+		    "port, such as 10.0.0.1:8443\n", option, text);
+	free(text);
 	return valid;
 }
 

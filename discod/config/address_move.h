@@ -6,7 +6,7 @@
 #define DISCOD_CONFIG_ADDRESS_MOVE_H
 
 #include "common/schema/schema.h"
-#include "discod/config/sockaddr.h"
+#include "common/sockaddr/sockaddr.h"
 
 /* In so many polls in a row, the same address must replace the lost one. */
 #define MOVE_POLLS	3	/* a new address on the same interface */

@@ -485,9 +485,9 @@ load(int argc, char **argv, const struct config *running, bool trial,
 		if (p.line.n == 0)
 			res = CONFIG_SAVE;
 	} else if (p.line.n == 0) {
-		config_ifaces_read(&env.ifaces);
+		ifaces_read(&env.ifaces);
 		load_rest(&f, &env, c, &p);
-		config_ifaces_clear(&env.ifaces);
+		ifaces_clear(&env.ifaces);
 		if (p.line.n == 0)
 			res = CONFIG_RUN;
 	}

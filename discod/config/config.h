@@ -171,10 +171,6 @@ enum config_result config_try(int argc, char **argv, struct config *,
     char *err, size_t errlen);
 void config_clear(struct config *);
 
-/* Reads the addresses of this host into an empty list. */
-void config_ifaces_read(struct iface_vec *);
-void config_ifaces_clear(struct iface_vec *);
-
 enum own_address { OWN_BIND, OWN_LAN, OWN_WAN, OWN_ADDRESSES };
 const char *config_own_address(const struct config *, enum own_address);
 /* Returns true if one of these depends on the host's interfaces. */

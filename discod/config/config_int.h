@@ -33,8 +33,8 @@
 #define DISCOD_CONFIG_CONFIG_INT_H
 
 #include "common/codec/json.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discod/config/config.h"
-#include "discod/config/sockaddr.h"
 
 enum {
 	KF_FIXED = 1,	/* a running suite keeps what it started with */

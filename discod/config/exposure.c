@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discod/config/config.h"
-#include "discod/config/sockaddr.h"
 
 /* A key that was removed from the configuration lives on in the keyring. */
 static bool

@@ -13,6 +13,7 @@
 #include "common/base/file.h"
 #include "common/base/image.h"
 #include "common/base/util.h"
+#include "common/sockaddr/sockaddr.h"
 #include "discod/config/image_mode.h"
 
 #define CONFIG_DIR	"/consul/config"
@@ -112,7 +113,7 @@ use_interface(struct values *v, const struct address_option *option,
 	struct iface_vec	 ifaces = { 0 };
 	const char		*ip = NULL;
 
-	config_ifaces_read(&ifaces);
+	ifaces_read(&ifaces);
 	for (size_t i = 0; i < ifaces.n && ip == NULL; i++)
 		if (strcmp(ifaces.item[i].name, name) == 0 &&
 		    strchr(ifaces.item[i].ip, ':') == NULL)
@@ -123,7 +124,7 @@ use_interface(struct values *v, const struct address_option *option,
 		problem(p, option->interface, "the container has no interface "
 		    "\"%s\" with an IPv4 address; name another one, or unset "
 		    "the variable", name);
-	config_ifaces_clear(&ifaces);
+	ifaces_clear(&ifaces);
 }
 
 void

@@ -145,7 +145,7 @@ leads_only_here(const struct ticket *ticket)
 	struct sockaddr_storage server, own;
 	bool here = true;
 
-	config_ifaces_read(&ifaces);
+	ifaces_read(&ifaces);
 	for (size_t i = 0; here && i < ticket->servers.n; i++) {
 		here = false;
 		if (addr_parse(ticket->servers.item[i], 0, &server) == -1)
@@ -154,7 +154,7 @@ leads_only_here(const struct ticket *ticket)
 			here = addr_parse(ifaces.item[k].ip, 0, &own) == 0 &&
 			    addr_equal_ip(&server, &own);
 	}
-	config_ifaces_clear(&ifaces);
+	ifaces_clear(&ifaces);
 	return here;
 }
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "discod/config/sockaddr.h"
+#include "common/sockaddr/sockaddr.h"
 #include "tests/unit/common_unit.h"
 
 #define IFACE(name, ip, bits, flags, gateway)				\

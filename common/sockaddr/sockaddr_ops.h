@@ -2,12 +2,12 @@
  * Lists of addresses, and what templates do with them.  An operation that makes
  * no sense is said by template_wrong(), and the template then fails as a whole.
  */
-#ifndef DISCOD_CONFIG_SOCKADDR_OPS_H
-#define DISCOD_CONFIG_SOCKADDR_OPS_H
+#ifndef COMMON_SOCKADDR_SOCKADDR_OPS_H
+#define COMMON_SOCKADDR_SOCKADDR_OPS_H
 
 #include <stdint.h>
 
-#include "discod/config/sockaddr.h"
+#include "common/sockaddr/sockaddr.h"
 
 #define IP_BYTES 16
 

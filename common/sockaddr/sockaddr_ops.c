@@ -12,7 +12,7 @@
 #include "common/model/cidr.h"
 #include "common/codec/regex.h"
 #include "common/base/util.h"
-#include "discod/config/sockaddr_ops.h"
+#include "common/sockaddr/sockaddr_ops.h"
 
 #define WHY_MAX	512
 

@@ -4,10 +4,10 @@
  * takes a list of addresses, each with its interface, picks, sorts and counts
  * in it, and ends with a text.
  *
- * Pure: interfaces come in as a list.
+ * Only ifaces_read() calls the kernel.  The other functions take its list.
  */
-#ifndef DISCOD_CONFIG_SOCKADDR_H
-#define DISCOD_CONFIG_SOCKADDR_H
+#ifndef COMMON_SOCKADDR_SOCKADDR_H
+#define COMMON_SOCKADDR_SOCKADDR_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,6 +24,10 @@ struct iface {
 	bool		 gateway;	/* the default route leads through it */
 };
 struct iface_vec { struct iface *item; size_t n; bool set; };
+
+/* Reads the addresses of this host into an empty list. */
+void ifaces_read(struct iface_vec *);
+void ifaces_clear(struct iface_vec *);
 
 /*
  * The text with each {{ }} replaced.  NULL: why says what is not understood;

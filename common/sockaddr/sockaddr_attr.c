@@ -8,7 +8,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/util.h"
-#include "discod/config/sockaddr_ops.h"
+#include "common/sockaddr/sockaddr_ops.h"
 
 #define DECIMAL_MAX	48	/* digits of 2^128, and more */
 

@@ -13,8 +13,8 @@
 #include "common/base/addr.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
-#include "discod/config/config.h"
-#include "discod/config/sockaddr.h"
+#include "common/schema/schema.h"
+#include "common/sockaddr/sockaddr.h"
 
 #define ROUTES_MAX	(1u << 20)
 
@@ -85,7 +85,7 @@ mask_bits(const struct sockaddr *mask)
 }
 
 void
-config_ifaces_read(struct iface_vec *v)
+ifaces_read(struct iface_vec *v)
 {
 	char gateway[IF_NAMESIZE], direct[IF_NAMESIZE];
 	struct ifaddrs *list, *a;
@@ -120,7 +120,7 @@ config_ifaces_read(struct iface_vec *v)
 }
 
 void
-config_ifaces_clear(struct iface_vec *v)
+ifaces_clear(struct iface_vec *v)
 {
 	size_t i;
 

@@ -16,7 +16,7 @@
 
 #include "common/base/util.h"
 #include "common/base/buf.h"
-#include "discod/config/sockaddr_ops.h"
+#include "common/sockaddr/sockaddr_ops.h"
 
 #define ARGS_MAX	2
 #define ARG_MAX		256
