@@ -292,6 +292,7 @@ ep_agent_service(struct request *r)
 	str_set(&q.id, r->tail);
 	str_set(&q.hash, params_get(&r->params, "hash"));
 	q.exposed = params_get(&r->params, "exposed") != NULL;
+	str_set(&q.default_metrics, params_get(&r->params, "default-metrics"));
 	q.wait = o.wait_ns > 0 ? o.wait_ns : AGENT_WAIT_NS;
 	if (most > 0 && q.wait > most)
 		q.wait = most;

@@ -316,11 +316,8 @@ static void
 restrict_metrics(struct entry *e, struct sidecar *settings)
 {
 	str_set(&e->metrics, settings->metrics);
-	if ((e->metrics_fault = metrics_fault(e, settings->service)) == NULL)
-		return;
-	xasprintf(VEC_ADD(&settings->notices), SIDECAR_NO_METRICS, e->metrics,
-	    e->metrics_fault);
-	str_set(&settings->metrics, NULL);
+	e->metrics_fault = metrics_fault(e, settings->service);
+	envoy_settings_refuse_metrics(settings, e->metrics_fault);
 }
 
 /*

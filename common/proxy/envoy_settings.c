@@ -171,3 +171,26 @@ envoy_settings_default_metrics(const struct proxy_config *proxy,
 		describe_metrics(config, str_or(address, ""), sidecar);
 	json_free(config);
 }
+
+char *
+envoy_settings_metrics_address(const struct proxy_config *proxy,
+    const char *default_address)
+{
+	struct json	*config = any_to_tree(&proxy->config);
+	char		*address;
+
+	address = parse_address(json_get(config, ENVOY_METRICS_KEY) != NULL ?
+	    json_text(config, ENVOY_METRICS_KEY) : str_or(default_address, ""));
+	json_free(config);
+	return address;
+}
+
+void
+envoy_settings_refuse_metrics(struct sidecar *sidecar, const char *reason)
+{
+	if (reason == NULL || str_empty(sidecar->metrics))
+		return;
+	xasprintf(VEC_ADD(&sidecar->notices), SIDECAR_NO_METRICS,
+	    sidecar->metrics, reason);
+	str_set(&sidecar->metrics, NULL);
+}

@@ -10,6 +10,8 @@
 #define ENVOY_METRICS_KEY	"envoy_prometheus_bind_addr"
 /* The format of a notice, with an address and a reason. */
 #define SIDECAR_NO_METRICS	"its metrics are not served on %s: %s"
+/* In this key of Meta, the agent tells a proxy why it may not serve metrics. */
+#define SIDECAR_METRICS_REFUSAL	"disco-metrics-refusal"
 
 /*
  * Sets the address and the labels of the sidecar's metrics, and adds a notice
@@ -21,5 +23,10 @@ void envoy_settings_describe(const struct proxy_config *,
 /* Applies an address, which may be NULL, if the proxy's Config lacks the key. */
 void envoy_settings_default_metrics(const struct proxy_config *,
     const char *address, struct sidecar *);
+/* Returns the address that those two would set, or NULL.  The caller frees it. */
+char *envoy_settings_metrics_address(const struct proxy_config *,
+    const char *default_address);
+/* Replaces the address of the metrics, if there is one, with a notice. */
+void envoy_settings_refuse_metrics(struct sidecar *, const char *reason);
 
 #endif

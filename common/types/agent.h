@@ -60,6 +60,8 @@ SCHEMA_DECLARE(agent_health, AGENT_HEALTH)
 	F(T, BOOL, , release_ports, "ReleasePorts", S_OPT, NULL)	\
 	/* Agent.Service lists the exposed paths that are in effect. */	\
 	F(T, BOOL, , exposed, "Exposed", S_OPT, NULL)			\
+	/* The proxy's address for metrics if its Config has none. */	\
+	F(T, STR, , default_metrics, "DefaultMetrics", S_OPT, NULL)	\
 	F(T, STR, , hash, "Hash", S_OPT, NULL) /* Agent.Service: answer	\
 				when its ContentHash is another ... */	\
 	F(T, DUR, , wait, "Wait", S_OPT, NULL) /* ... or after this */

@@ -26,6 +26,7 @@ struct loop {
 	/* To follow a registration */
 	registration_fn		*report;
 	void			*arg;
+	const char		*default_metrics;
 	char			*hash;
 	struct node_service	 found;
 	bool			 absent;
@@ -66,6 +67,8 @@ read_registration(struct ctl *c, void *arg)
 	char		*path = path_for("/v1/agent/service/", l->id);
 
 	add_param(&path, "exposed", "true");
+	if (!str_empty(l->default_metrics))
+		add_param(&path, "default-metrics", l->default_metrics);
 	if (!str_empty(l->hash))
 		add_param(&path, "hash", l->hash);
 	l->problem = mesh_request(c, "GET", path, NULL, &answer);
@@ -229,11 +232,12 @@ loop_start(struct ev *ev, const struct loop *settings)
 
 void
 registration_follow(struct ev *ev, struct tasks *tasks, const char *id,
-    registration_fn *report, void *arg)
+    const char *default_metrics, registration_fn *report, void *arg)
 {
 	loop_start(ev, &(struct loop){
 		.tasks = tasks, .work = read_registration,
-		.gap_ms = FOLLOW_GAP_MS, .id = id, .report = report, .arg = arg
+		.gap_ms = FOLLOW_GAP_MS, .id = id, .report = report, .arg = arg,
+		.default_metrics = default_metrics
 	});
 }
 

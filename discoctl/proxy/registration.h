@@ -11,9 +11,12 @@
 /* The service is borrowed.  It is NULL if the agent has no such proxy. */
 typedef void registration_fn(const struct node_service *, void *arg);
 
-/* Reports the registration with that ID, and then each change of it. */
+/*
+ * Reports the registration with that ID, and then each change of it.  The agent
+ * checks the default address for metrics, which is NULL or must stay valid.
+ */
 void registration_follow(struct ev *, struct tasks *, const char *id,
-    registration_fn *, void *arg);
+    const char *default_metrics, registration_fn *, void *arg);
 /* Registers the proxy, which must stay valid, and keeps its TTL check passing. */
 void registration_keep(struct ev *, struct tasks *,
     const struct node_service *);

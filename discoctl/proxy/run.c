@@ -337,6 +337,8 @@ on_registration(const struct node_service *service, void *arg)
 	describe_transparent(p, service, old.outbound != NULL, &problems);
 	envoy_settings_default_metrics(&service->proxy, p->default_metrics,
 	    &p->settings);
+	envoy_settings_refuse_metrics(&p->settings,
+	    strmap_get(&service->meta, SIDECAR_METRICS_REFUSAL));
 	if (p->exit_ms != 0)
 		p->settings.phase = stopping_phase(p);
 	for (i = 0; i < problems.n; i++)
@@ -482,8 +484,8 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	(void)ev_signal_new(p.ev, SIGINT, on_signal, &p);
 	(void)ev_signal_new(p.ev, SIGTERM, on_signal, &p);
 	if (origin == PROXY_FROM_AGENT || p.for_envoy)
-		registration_follow(p.ev, p.tasks, service->id, on_registration,
-		    &p);
+		registration_follow(p.ev, p.tasks, service->id,
+		    p.default_metrics, on_registration, &p);
 	else
 		on_registration(service, &p);
 	if (origin == PROXY_TO_REGISTER)

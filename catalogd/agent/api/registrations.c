@@ -25,8 +25,11 @@
 #include "common/filter/filter.h"
 #include "common/model/sidecar_def.h"
 #include "common/net/ev.h"
+#include "common/proxy/describe.h"
+#include "common/proxy/envoy_settings.h"
 #include "common/proxy/gateway.h"
 #include "common/types/errors.h"
+#include "common/types/virtual.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \
 			"to have write permission."
@@ -79,10 +82,33 @@ agent_service_of(const struct node_service *s, struct agent_service *out)
 	schema_copy(&agent_service_schema, out, &borrowed);
 }
 
+/* Nomad's proxies and transparent ones have a network of their own. */
+static bool
+is_proxy_on_host(const struct node_service *s)
+{
+	return !str_empty(s->kind) && !service_is_from_nomad(s) &&
+	    !service_is_transparent(s);
+}
+
+static void
+note_metrics_refusal(const struct agent *a, const struct node_service *s,
+    const char *default_address, struct strmap *meta)
+{
+	const char	*why = NULL;
+	char		*address;
+
+	address = envoy_settings_metrics_address(&s->proxy, default_address);
+	if (address != NULL)
+		why = ports_metrics_fault(a->ports, agent_owner_of(s), address);
+	if (why != NULL)
+		strmap_put(meta, SIDECAR_METRICS_REFUSAL, why);
+	free(address);
+}
+
 /* With exposed, the result has the paths and listeners that are in effect. */
 static void
 show_service(struct agent *a, const struct local_service *s, bool exposed,
-    struct agent_service *out)
+    const char *default_metrics, struct agent_service *out)
 {
 	struct node_service	 view;
 	void			*listeners;
@@ -90,6 +116,8 @@ show_service(struct agent *a, const struct local_service *s, bool exposed,
 	agent_exposed_view(s, &view);
 	listeners = agent_gateway_view(s, a->ports, &view);
 	agent_service_of(exposed ? &view : &s->svc, out);
+	if (exposed && is_proxy_on_host(&s->svc))
+		note_metrics_refusal(a, &s->svc, default_metrics, &out->meta);
 	free(listeners);
 	free(view.proxy.expose.paths.p);
 }
@@ -258,7 +286,7 @@ on_agent_health(struct api_request *r)
 /* A call of Agent.Service that waits for the service's hash to change. */
 struct hash_wait {
 	struct agent_wait	 base;
-	char			*id, *hash;
+	char			*id, *hash, *default_metrics;
 	uint64_t		 gen;	/* the version that had this hash */
 	bool			 exposed;
 };
@@ -273,6 +301,7 @@ hash_clear(void *arg)
 
 	free(w->id);
 	free(w->hash);
+	free(w->default_metrics);
 }
 
 static const struct wait_kind hash_kind = {
@@ -298,6 +327,7 @@ wait_for_hash(struct api_request *r, const struct agent_id *id)
 	w->id = xstrdup(id->id);
 	w->hash = xstrdup(id->hash);
 	w->exposed = id->exposed;
+	str_set(&w->default_metrics, id->default_metrics);
 }
 
 /* 0: answered, or (hash given and still the same) waits; -1: the error. */
@@ -318,7 +348,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		return def_error(&r->err, CALL_ERROR, "the listeners of the "
 		    "gateway are not known: %s",
 		    agent_defaults_error(r->api, s->svc.id));
-	show_service(r->api->agent, s, id->exposed, &out);
+	show_service(r->api->agent, s, id->exposed, id->default_metrics, &out);
 	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
 		free(hash);
@@ -332,12 +362,15 @@ service_answer(struct api_request *r, const struct agent_id *id)
 	return 0;
 }
 
-/* The listeners of a gateway also depend on the ports of other services. */
+/* A gateway's listeners and a proxy's metrics yield to other services' ports. */
 static uint64_t
-version_of(const struct agent *a, const struct local_service *s)
+version_of(const struct hash_wait *w, const struct local_service *s)
 {
+	const bool yields = w->exposed &&
+	    (service_is_gateway(&s->svc) || is_proxy_on_host(&s->svc));
+
 	return s->version +
-	    (service_is_gateway(&s->svc) ? ports_changes(a->ports) : 0);
+	    (yields ? ports_changes(w->base.api->agent->ports) : 0);
 }
 
 /* Its service changed or went, or time is up. */
@@ -353,15 +386,16 @@ hash_over(void *arg, uint64_t now)
 	if (now >= w->base.until ||
 	    (s = agent_service_find(w->base.api->agent, w->id)) == NULL)
 		return true;
-	if (version_of(w->base.api->agent, s) == w->gen)
+	if (version_of(w, s) == w->gen)
 		return false;
-	show_service(w->base.api->agent, s, w->exposed, &out);
+	show_service(w->base.api->agent, s, w->exposed, w->default_metrics,
+	    &out);
 	hash = hash_text(w->base.api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);
 	schema_clear(&agent_service_schema, &out);
 	if (same)
-		w->gen = version_of(w->base.api->agent, s);
+		w->gen = version_of(w, s);
 	return !same;
 }
 
@@ -374,10 +408,11 @@ hash_answer(void *arg, uint64_t now)
 	};
 	struct api_request	 r;
 
+	str_set(&id.default_metrics, w->default_metrics);
 	api_resume(&w->base, now, &r);
 	if (service_answer(&r, &id) == -1)
 		api_error(&r);
-	free(id.id);
+	schema_clear(&agent_id_schema, &id);
 }
 
 int
