@@ -9,6 +9,7 @@
 #include "common/model/definition_file.h"
 #include "common/codec/hcl.h"
 #include "common/codec/hcl_parse.h"
+#include "common/codec/msgpack.h"
 #include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
@@ -23,6 +24,27 @@ on_wrong(const struct json *at, const char *why, void *arg)
 	    (const char *)arg, at->line, at->col, why);
 }
 
+/*
+ * The JSON encoder omits an empty object, but an empty sidecar_service asks for a
+ * sidecar.  This gives it a member with the default value.
+ */
+static void
+keep_empty_sidecar(struct bytes *sidecar)
+{
+	struct rbuf	r;
+	struct wbuf	w;
+
+	rb_init(&r, sidecar->p, sidecar->n);
+	if (sidecar->n == 0 || mp_peek(&r) != MP_MAP || mp_get_map(&r) > 0)
+		return;
+	wb_init(&w, 0);
+	mp_map(&w, 1);
+	mp_str(&w, "Port");
+	mp_int(&w, 0);
+	bytes_set(sidecar, w.p, w.len);
+	wb_free(&w);
+}
+
 /* A definition into the list.  -1: said why not. */
 static int
 read_service(struct json *j, const char *name, const char *path,
@@ -33,6 +55,7 @@ read_service(struct json *j, const char *name, const char *path,
 	if (!service_def_read(j, name, &def, on_wrong,
 	    (void *)(uintptr_t)path))
 		return -1;
+	keep_empty_sidecar(&def.connect.sidecar_service);
 	slot = VEC_ADD(out);
 	*slot = def;
 	return 0;
