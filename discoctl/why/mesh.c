@@ -506,7 +506,7 @@ conclude(struct diagnosis *d)
 	d->why->status = WHY_ANSWERED;
 	xasprintf(&d->why->verdict, "%s is allowed to connect to %s, which has "
 	    "an instance that passes its checks.", d->source, d->destination);
-	if (!d->tried && !d->transparent)
+	if (!d->tried && !d->has_source && !d->transparent)
 		note(d, REMARK, "No connection was tried. For that, run this "
 		    "command on a node with a sidecar of %s.", d->source);
 }
