@@ -5,6 +5,7 @@
  */
 #include <bsd/string.h>
 
+#include <fnmatch.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <stdio.h>
@@ -23,6 +24,9 @@
 #define DNS_MAX		253	/* RFC 1035 */
 #define RSA_BITS_MIN	2048
 #define RSA_BITS_MAX	8192	/* verifying more takes too long */
+/* A pattern for the first eight digits of a cluster's ID. */
+#define HEX_4		"[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
+#define SHORT_ID	HEX_4 HEX_4
 
 /* ---- the SPIFFE ID ---- */
 
@@ -222,23 +226,46 @@ ca_request_text(const struct ca_request *r)
 	return crt_text(b);
 }
 
-/* Some TLS libraries match the common name if there is no DNS name. */
+/* Returns true for an ending that agents give the common name of a request. */
+static bool
+is_usual_ending(const char *end)
+{
+	static const char *const	 patterns[] = {
+		".svc.default", (".svc.default." SHORT_ID CA_DOMAIN_END),
+		(".agnt." SHORT_ID CA_DOMAIN_END),
+		(".agnt.dummy.tr" CA_DOMAIN_END)
+	};
+
+	for (size_t i = 0; i < NELEM(patterns); i++)
+		if (fnmatch(patterns[i], end, 0) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Some TLS libraries match the common name if there is no DNS name, so the
+ * subject must be empty, or be the one that an agent derives from the identity.
+ */
 static bool
 has_harmless_subject(const struct ca_request *r)
 {
 	const X509_NAME	*subject = X509_REQ_get_subject_name(r->csr);
+	X509_NAME	*usual;
+	const char	*end;
 	char		*name;
-	bool		 ok = true;
-	int		 i = -1;
+	bool		 ok;
 
-	while (ok && (i = X509_NAME_get_index_by_NID(subject, NID_commonName,
-	    i)) >= 0) {
-		name = name_text(X509_NAME_ENTRY_get_data(
-		    X509_NAME_get_entry(subject, i)));
-		ok = name != NULL && strchr(name, '*') == NULL &&
-		    !identity_is_server_name(name, NULL);
-		free(name);
-	}
+	if (X509_NAME_entry_count(subject) == 0)
+		return true;
+	name = name_text(X509_NAME_ENTRY_get_data(
+	    X509_NAME_get_entry(subject, 0)));
+	end = strchr(str_or(name, ""), '.');
+	usual = X509_NAME_new();
+	ok = usual != NULL && end != NULL && is_usual_ending(end) &&
+	    crt_add_short_cn(usual, r->id.name, end) &&
+	    X509_NAME_cmp(subject, usual) == 0;
+	X509_NAME_free(usual);
+	free(name);
 	return ok;
 }
 

@@ -524,6 +524,43 @@ START_TEST(a_copying_signer_gets_only_plain_requests)
 }
 END_TEST
 
+START_TEST(a_copying_signer_gets_no_chosen_common_name)
+{
+	static const struct { const char *name, *end; bool plain; } t[] = {
+		{ "web-1", ".svc.default", true },
+		{ "web-1", ".svc.default.2ec18261.consul", true },
+		{ "web-1", ".agnt.11111111.consul", true },
+		{ "web-1", ".agnt.dummy.tr.consul", true },
+		{ "db", ".svc.default", false },
+		{ "localhost", "", false },
+		{ "web-1", "", false },
+		{ "web-1", ".example.com", false },
+		{ "web-1", ".node.consul", false },
+		{ "web-1", ".agnt.node.dc1.consul", false },
+		{ "server", ".dc1.consul", false },
+		{ "", "*.svc.default", false }
+	};
+	static const char	 uri[] = "spiffe://x/ns/default/dc/d/svc/web-1";
+	GENERAL_NAMES		*names = GENERAL_NAMES_new();
+	struct strs		 none = { 0 };
+	struct ca_terms		 terms = { .dns = &none, .ip = &none };
+	struct ca_request	 r;
+	char			*key, *csr;
+
+	ck_assert(crt_push_name(names, GEN_URI, uri, strlen(uri)));
+	for (size_t i = 0; i < NELEM(t); i++) {
+		ck_assert(crt_request(t[i].name, t[i].end, names, &key, &csr));
+		ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
+		ck_assert_msg(ca_request_is_exact(&r, &terms) == t[i].plain,
+		    "%s%s", t[i].name, t[i].end);
+		ca_request_clear(&r);
+		crt_key_free(key);
+		free(csr);
+	}
+	GENERAL_NAMES_free(names);
+}
+END_TEST
+
 START_TEST(a_leaf_fits_only_its_own_request)
 {
 	struct ca_terms		 t = {
@@ -552,6 +589,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_ca", root_is_that_of_consul, root_has_the_key_that_is_given,
     a_copying_signer_gets_only_plain_requests, a_leaf_fits_only_its_own_request,
+    a_copying_signer_gets_no_chosen_common_name,
     a_datacenter_with_a_dot_has_no_servers,
     agent_gets_only_the_names_of_its_identity, server_gets_one_name_more,
     requests_that_are_refused, request_says_whose_it_is,
