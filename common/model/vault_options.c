@@ -241,7 +241,7 @@ is_credential(enum level level, const struct json *m)
 {
 	const char	*name = str_or(m->key, "");
 
-	if (m->type != JSON_STRING || str_empty(m->str))
+	if (*text_of(m) == '\0')
 		return false;
 	if (level == IN_PARAMS)
 		return !vault_name_equal(name, "role_id_file_path") &&
@@ -267,6 +267,7 @@ replace_credentials(struct bytes *config, struct json *const *stored,
 				continue;
 			json_set_str(m, stored == NULL ? mask :
 			    text_of(member(stored[i], str_or(m->key, ""))));
+			m->type = JSON_STRING;
 			changed = true;
 		}
 	if (changed) {

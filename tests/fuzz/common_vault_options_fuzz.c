@@ -13,12 +13,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
-/* Only a string is masked, but a number is read as well. */
 static bool
 is_masked(const char *value)
 {
-	return value == NULL || strcmp(value, MASK) == 0 ||
-	    value[strspn(value, "0123456789+-.eEnaif")] == '\0';
+	return value == NULL || strcmp(value, MASK) == 0;
 }
 
 static void

@@ -24,6 +24,7 @@
 #include "common/codec/msgpack.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/x509.h"
+#include "common/schema/walk.h"
 #include "common/types/connect.h"
 #include "tests/unit/catalogd_certs.h"
 #include "tests/unit/catalogd_world.h"
@@ -841,6 +842,35 @@ START_TEST(a_secure_cluster_refuses_vault)
 }
 END_TEST
 
+START_TEST(a_numeric_secret_id_is_hidden_and_restored)
+{
+	static const char	 text[] =
+	    "{\"AuthMethod\": {\"Params\": {\"secret_id\": 31415926}}}";
+	char			 why[64];
+	struct json		*tree;
+	struct vault_options	 o;
+	struct bytes		 shown = { 0 };
+	struct wbuf		 stored;
+
+	tree = json_parse(text, strlen(text), why, sizeof(why));
+	wb_init(&stored, 0);
+	any_from_json(tree, &stored);
+	bytes_set(&shown, stored.p, stored.len);
+	vault_options_hide(&shown, SECRET_HIDDEN);
+	vault_options_read(&shown, &o);
+	ck_assert_str_eq(o.secret_id, SECRET_HIDDEN);
+	vault_options_clear(&o);
+	vault_options_unhide(&shown,
+	    &(struct bytes){ stored.p, stored.len, true }, SECRET_HIDDEN);
+	vault_options_read(&shown, &o);
+	ck_assert_str_eq(o.secret_id, "31415926");
+	vault_options_clear(&o);
+	free(shown.p);
+	wb_free(&stored);
+	json_free(tree);
+}
+END_TEST
+
 static bool
 count_request(uint32_t id, const struct msg_fetch *m, void *arg)
 {
@@ -887,6 +917,7 @@ START_TEST(a_silent_vault_delays_only_its_own_call)
 END_TEST
 
 UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
+    a_numeric_secret_id_is_hidden_and_restored,
     leader_makes_a_ca, agent_gets_a_certificate, what_is_not_signed,
     an_agent_gets_no_name_of_another_host,
     a_secure_cluster_signs_for_agents_only_if_enabled,
