@@ -50,6 +50,7 @@ struct entry {
 	uint64_t		 drain_end_ms;	/* 0: it is registered */
 	bool			 approved;	/* by the last of them */
 	bool			 confirmed;	/* checkd knew the claims */
+	bool			 lacks_spelling; /* see spellings.h */
 };
 TAILQ_HEAD(entries, entry);
 
@@ -350,7 +351,8 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 		    settings.upstreams.item[i].name);
 	ports_restrict(all->env.agent->ports, &settings, &e->problems);
 	restrict_metrics(e, &settings);
-	spellings_restrict(all->spellings, &settings, &e->problems);
+	e->lacks_spelling = !spellings_restrict(all->spellings, &settings,
+	    &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
 		log_owned(LOG_ACCEPTED, agent_owner_of(&s->svc),
 		    ev_now(all->env.ev), LOG_L_WARN, "%s: %s", settings.id,
@@ -463,6 +465,19 @@ keep_draining(struct sidecars *all, struct entries *old)
 	}
 }
 
+/* A sidecar keeps its spellings until it has drained, and then frees them. */
+static void
+retry_spellings(struct sidecars *all)
+{
+	struct entry *e;
+
+	TAILQ_FOREACH(e, &all->entries, entry)
+		if (e->lacks_spelling && e->drain_end_ms == 0) {
+			e->claims = 0;
+			ev_timer_set(all->timer, 0);
+		}
+}
+
 static void
 on_review(void *arg)
 {
@@ -499,6 +514,7 @@ on_review(void *arg)
 		return;
 	entries_free(&old);
 	send_ids(all);
+	retry_spellings(all);
 }
 
 struct sidecars *

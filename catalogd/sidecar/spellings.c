@@ -46,11 +46,12 @@ admit(struct limit *all, const char *caller, const char *name)
 	return fits;
 }
 
-void
+bool
 spellings_restrict(struct limit *all, struct sidecar *sidecar,
     struct strs *problems)
 {
 	struct sidecar_upstream_vec	*list = &sidecar->upstreams;
+	const size_t			 wanted = list->n;
 	size_t				 n = 0;
 
 	for (size_t i = 0; i < list->n; i++) {
@@ -69,4 +70,5 @@ spellings_restrict(struct limit *all, struct sidecar *sidecar,
 	}
 	list->n = n;
 	spellings_remove(all, sidecar);
+	return n == wanted;
 }

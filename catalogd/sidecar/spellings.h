@@ -15,8 +15,11 @@ struct limit;
 /* Call these when a sidecar starts and stops following its upstreams. */
 void spellings_add(struct limit *, const struct sidecar *);
 void spellings_remove(struct limit *, const struct sidecar *);
-/* Removes the upstreams that would exceed the limit, and adds the reason. */
-void spellings_restrict(struct limit *, struct sidecar *,
+/*
+ * Removes the upstreams that would exceed the limit, and adds the reason.
+ * Returns false if it has removed one.
+ */
+bool spellings_restrict(struct limit *, struct sidecar *,
     struct strs *problems);
 
 #endif
