@@ -393,19 +393,26 @@ START_TEST(a_restart_trusts_only_recent_check_states)
 }
 END_TEST
 
+/* The files refer to the agent that has read them last, so it must exist. */
+static void
+save_passing_state(void)
+{
+	agent_files_save_state(files, "service:web", "passing", "up", 0);
+	settle();
+}
+
 static void
 expect_state_after(bool killed, int64_t seconds, const char *want)
 {
 	struct effects	 e;
 	struct agent	*a;
 
-	agent_files_save_state(files, "service:web", "passing", "up", 0);
 	agent_files_alive(files, WALL_S, killed);
 	settle();
 	a = restart(&e, 0, WALL_S + seconds);
 	expect(&e, want);
+	save_passing_state();
 	discard(a, &e);
-	settle();
 }
 
 START_TEST(a_killed_agent_may_have_run_since_its_last_record)
@@ -417,6 +424,7 @@ START_TEST(a_killed_agent_may_have_run_since_its_last_record)
 	agent->cat.acl.enabled = false;
 	send_service("{\"Name\":\"web\",\"Check\":{\"HTTP\":\"http://h/\","
 	    "\"Interval\":\"7s\"}}");
+	save_passing_state();
 	expect_state_after(false, 121, critical);
 	expect_state_after(true, 720, passing);
 	expect_state_after(true, 721, critical);
