@@ -10,7 +10,7 @@
 #define ENVOY_METRICS_KEY	"envoy_prometheus_bind_addr"
 /* The format of a notice, with an address and a reason. */
 #define SIDECAR_NO_METRICS	"its metrics are not served on %s: %s"
-/* In this key of Meta, the agent tells a proxy why it may not serve metrics. */
+/* The key of Meta that has the reason why a proxy may not serve metrics. */
 #define SIDECAR_METRICS_REFUSAL	"disco-metrics-refusal"
 
 /*

@@ -38,7 +38,7 @@ unknown_keys(const struct schema *s, const struct json *config)
 	return NULL;
 }
 
-/* A single text need not stand in a list. */
+/* Turns a single string into a list of one. */
 static void
 wrap(struct json *c)
 {
