@@ -37,11 +37,10 @@ fail(struct parent *p, enum collector which, const char *why)
 
 /* Passes apid a socket that may still be connecting.  Returns 0 or an errno. */
 static int
-dial(struct parent *p, enum collector which, const void *to, socklen_t len)
+dial(struct parent *p, enum collector which, int type, const void *to,
+    socklen_t len)
 {
 	int		family = ((const struct sockaddr *)to)->sa_family;
-	int		type = which == COLLECTOR_STATSITE ? SOCK_STREAM :
-			    SOCK_DGRAM;
 	int		fd, error;
 	unsigned	silence_ms = SILENCE_MS;
 
@@ -70,12 +69,15 @@ dial_path(struct parent *p, enum collector which, const char *path)
 		return;
 	if (strlcpy(to.sun_path, path, sizeof(to.sun_path)) <
 	    sizeof(to.sun_path))
-		error = dial(p, which, &to, sizeof(to));
+		error = dial(p, which, SOCK_DGRAM, &to, sizeof(to));
 	if (error != 0)
 		fail(p, which, strerror(error));
 }
 
-/* Keeps an address that works.  After a failure, the next one has its turn. */
+/*
+ * Keeps an address that works.  After a failure, the next one has its turn.
+ * statsite then also gets a UDP socket, because some collectors accept no TCP.
+ */
 static void
 dial_one_of(struct parent *p, enum collector which,
     const struct sockaddr_storage *to, size_t n)
@@ -83,6 +85,7 @@ dial_one_of(struct parent *p, enum collector which,
 	struct collector_state	*c = &p->collector[which];
 	size_t			 next = 0;
 	int			 error = EADDRNOTAVAIL;
+	bool			 tcp = which == COLLECTOR_STATSITE;
 
 	for (size_t i = 0; i < n; i++) {
 		if (!addr_equal_ip(&to[i], &c->at))
@@ -93,7 +96,11 @@ dial_one_of(struct parent *p, enum collector which,
 	}
 	for (size_t i = 0; i < n; i++) {
 		c->at = to[(next + i) % n];
-		if ((error = dial(p, which, &c->at, addr_len(&c->at))) == 0)
+		if (tcp && next > 0)
+			(void)dial(p, which, SOCK_DGRAM, &c->at,
+			    addr_len(&c->at));
+		if ((error = dial(p, which, tcp ? SOCK_STREAM : SOCK_DGRAM,
+		    &c->at, addr_len(&c->at))) == 0)
 			return;
 	}
 	c->failed = true;

@@ -23,6 +23,7 @@ struct metric_sink {
 	struct ev_timer	*flush;
 	char		*address;
 	int		 fd;		/* or -1 */
+	int		 spare;		/* UDP until a stream works, or -1 */
 	bool		 stream;
 	bool		 failed;
 	bool		 full;		/* only the timer tries again */
@@ -31,11 +32,48 @@ struct metric_sink {
 	uint64_t	 warn_ms;	/* no warning before this */
 };
 
+/* Sends the queue from an offset, or as many whole lines as a datagram holds. */
+static ssize_t
+send_from(const struct metric_sink *s, int fd, size_t offset)
+{
+	const uint8_t	*p = s->lines.p + offset, *end;
+	size_t		 len = s->lines.len - offset;
+
+	if ((!s->stream || fd == s->spare) && len > s->packet_max) {
+		if ((end = memrchr(p, '\n', s->packet_max)) == NULL)
+			end = memchr(p, '\n', len);
+		if (end != NULL)
+			len = (size_t)(end - p) + 1;
+	}
+	return send(fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* Empties the queue, through the spare socket if that works. */
+static void
+give_up_lines(struct metric_sink *s)
+{
+	size_t	done = 0;
+	ssize_t	n;
+
+	while (s->spare != -1 && done < s->lines.len &&
+	    (n = send_from(s, s->spare, done)) > 0)
+		done += (size_t)n;
+	wb_reset(&s->lines);
+}
+
+static void
+set_spare(struct metric_sink *s, int fd)
+{
+	if (s->spare != -1)
+		close(s->spare);
+	s->spare = fd;
+}
+
 void
 metric_sink_report(struct metric_sink *s, const char *why)
 {
 	if (s->fd == -1)
-		wb_reset(&s->lines);
+		give_up_lines(s);
 	condition_set(CONDITION_COLLECTOR_UNREACHABLE, s->address,
 	    "The last attempt failed with: %s.", why);
 	if (ev_now(s->ev) < s->warn_ms)
@@ -54,21 +92,8 @@ fail(struct metric_sink *s, const char *why)
 		s->fd = -1;
 	}
 	s->failed = true;
-	wb_reset(&s->lines);
+	give_up_lines(s);
 	metric_sink_report(s, why);
-}
-
-/* Returns the length of the whole lines that fit into one packet. */
-static size_t
-packet_length(const struct metric_sink *s, const uint8_t *p, size_t len)
-{
-	const uint8_t	*end;
-
-	if (s->stream || len <= s->packet_max)
-		return len;
-	if ((end = memrchr(p, '\n', s->packet_max)) == NULL)
-		end = memchr(p, '\n', len);
-	return end != NULL ? (size_t)(end - p) + 1 : len;
 }
 
 static void
@@ -81,9 +106,7 @@ flush(void *arg)
 
 	s->full = false;
 	while (s->fd != -1 && done < w->len && !s->full) {
-		n = send(s->fd, w->p + done, packet_length(s, w->p + done,
-		    w->len - done), MSG_DONTWAIT | MSG_NOSIGNAL);
-		if (n >= 0)
+		if ((n = send_from(s, s->fd, done)) >= 0)
 			done += (size_t)n;
 		else if (errno == EAGAIN || errno == ENOBUFS || errno == EINTR)
 			s->full = true;
@@ -95,7 +118,10 @@ flush(void *arg)
 	if (done > 0) {
 		memmove(w->p, w->p + done, w->len - done);
 		w->len -= done;
+		set_spare(s, -1);
 	}
+	if (s->spare != -1)
+		give_up_lines(s);
 	if (s->full)
 		ev_timer_set(s->flush, FLUSH_MS);
 }
@@ -128,6 +154,12 @@ socket_option(int fd, int name)
 void
 metric_sink_connect(struct metric_sink *s, int fd)
 {
+	s->packet_max = socket_option(fd, SO_DOMAIN) == AF_UNIX ? LOCAL_PACKET :
+	    UDP_PACKET;
+	if (s->stream && socket_option(fd, SO_TYPE) != SOCK_STREAM) {
+		set_spare(s, fd);
+		return;
+	}
 	if (s->fd != -1) {
 		close(s->fd);
 		/* The queue of a stream can start in the middle of a line. */
@@ -136,9 +168,6 @@ metric_sink_connect(struct metric_sink *s, int fd)
 	}
 	s->fd = fd;
 	s->failed = false;
-	s->stream = socket_option(fd, SO_TYPE) == SOCK_STREAM;
-	s->packet_max = socket_option(fd, SO_DOMAIN) == AF_UNIX ? LOCAL_PACKET :
-	    UDP_PACKET;
 	flush(s);
 }
 
@@ -149,14 +178,15 @@ metric_sink_failed(const struct metric_sink *s)
 }
 
 struct metric_sink *
-metric_sink_new(struct ev *ev, const char *address)
+metric_sink_new(struct ev *ev, const char *address, bool stream)
 {
 	struct metric_sink	*s = xcalloc(1, sizeof(*s));
 
 	s->ev = ev;
 	s->flush = ev_timer_new(ev, flush, s);
 	s->address = xstrdup(address);
-	s->fd = -1;
+	s->fd = s->spare = -1;
+	s->stream = stream;
 	s->failed = true;
 	wb_init(&s->lines, 0);
 	return s;

@@ -16,8 +16,13 @@
 struct metric_sink;
 
 /* The address is copied.  It is used only in messages. */
-struct metric_sink *metric_sink_new(struct ev *, const char *address);
-/* Takes a connected or connecting socket, and closes the previous one. */
+struct metric_sink *metric_sink_new(struct ev *, const char *address,
+    bool stream);
+/*
+ * Takes a connected or connecting socket, and closes the previous one.  A sink
+ * for a stream keeps a datagram socket as a spare, which carries the lines
+ * until a stream accepts them.
+ */
 void metric_sink_connect(struct metric_sink *, int fd);
 /* Queues a line, which ends with a newline. */
 void metric_sink_put(struct metric_sink *, const void *line, size_t len);

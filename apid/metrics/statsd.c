@@ -113,7 +113,8 @@ statsd_new(struct ev *ev, const struct conf_metrics *conf)
 		if (t == NULL)
 			t = xcalloc(1, sizeof(*t));
 		t->conf = conf;
-		t->sink[i] = metric_sink_new(ev, address);
+		t->sink[i] = metric_sink_new(ev, address,
+		    i == COLLECTOR_STATSITE);
 	}
 	return t;
 }

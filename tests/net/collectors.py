@@ -3,9 +3,12 @@ The collectors and the name server of tests/net/collectors.
 
 collectors.py ADDRESS FILE [SOCKET]
 
-It appends whole lines to the files udp, tcp and unix.  The name server returns the
-address that is in FILE for every name, or NXDOMAIN if FILE is empty.
+It appends whole lines to the files udp, tcp and unix, and to the file spare if they
+reach statsite's port over UDP.  With NO_TCP in the environment, that port accepts only
+UDP.  The name server returns the address that is in FILE for every name, or NXDOMAIN if
+FILE is empty.
 """
+import os
 import selectors
 import socket
 import sys
@@ -42,11 +45,13 @@ def collect(s, name):
 
 
 sockets, partial = selectors.DefaultSelector(), {}
-for output in "udp", "tcp", "unix":
+for output in "udp", "tcp", "unix", "spare":
     open(output, "ab").close()
 listen(socket.AF_INET, socket.SOCK_DGRAM, (sys.argv[1], 53), "dns")
 listen(socket.AF_INET, socket.SOCK_DGRAM, (sys.argv[1], 8125), "udp")
-listen(socket.AF_INET, socket.SOCK_STREAM, (sys.argv[1], 8126), "accept")
+listen(socket.AF_INET, socket.SOCK_DGRAM, (sys.argv[1], 8126), "spare")
+if "NO_TCP" not in os.environ:
+    listen(socket.AF_INET, socket.SOCK_STREAM, (sys.argv[1], 8126), "accept")
 if len(sys.argv) > 3:
     listen(socket.AF_UNIX, socket.SOCK_DGRAM, sys.argv[3], "unix")
 while True:
