@@ -14,10 +14,10 @@ struct gateway_options {
 };
 
 /*
- * Checks the options, and registers the gateway if they say so.  An empty *id
- * is replaced with that of the gateway.  *ready is set to the address of its
- * readiness probe.  The caller frees both.  Returns false after an error, which
- * it has printed.
+ * Checks the options, and registers the gateway if to_register is set.  An
+ * empty *id is replaced with that of the gateway.  *ready is set to the address
+ * of its readiness probe.  The caller frees both.  Returns false after an
+ * error, which it has printed.
  */
 bool gateway_set_up(struct ctl *, const struct gateway_options *, char **id,
     char **ready);

@@ -424,8 +424,9 @@ raise_descriptor_limit(void)
 }
 
 /*
- * A site's Consul may have merged proxy-defaults without being told to, whereas
- * this agent does not.  Like Envoy, the proxy takes the address at its start.
+ * Reads the metrics address from proxy-defaults.  Consul merges that entry into
+ * a service by default, but this agent needs enable_central_service_config for
+ * that.  Like Envoy, the proxy reads the address only when it starts.
  */
 static void
 read_default_metrics(struct proxy *p, struct ctl *c)
