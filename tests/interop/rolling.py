@@ -140,6 +140,14 @@ def lone_voter(site):
     host.await_log("follower: handing the leadership to " + other.raft_address)
     awaited(site.reader.put, path, TOKEN, autopilot)
     site.await_health(leader)
+    host.stop("TERM")
+    host.await_log("so many voters have left")
+    host.refuses_consul()
+    host.start("disco")
+    site.await_health(host)
+    # Only a takeover leads back to Consul from here.
+    site.roll("TERM", "last")
+    site.verify_upgrade()
 
 
 def bounded_log(site):
