@@ -66,7 +66,8 @@ remedy(int err, const struct listen_addr *a)
 		return "no interface of this host has that address";
 	case EACCES:
 		return a->port != 0 && a->port < 1024 ?
-		    "ports below 1024 need root" : "permission denied";
+		    "ports below 1024 need root, or the capability "
+		    "CAP_NET_BIND_SERVICE" : "permission denied";
 	case EAFNOSUPPORT:
 		return a->path == NULL ? "check the address" : "in a systemd "
 		    "unit, add the line RestrictAddressFamilies=AF_UNIX";

@@ -54,6 +54,8 @@ ep_disco_caller(struct request *r)
 	jw_str(jw, instance_id());
 	jw_key(jw, "Administers");
 	jw_str(jw, admin_scope(r));
+	jw_key(jw, "Tickets");
+	jw_bool(jw, !str_empty(r->apid->agent.secure));
 	jw_end_obj(jw);
 	reply_json(r, jw);
 }

@@ -110,6 +110,18 @@ start_service(const struct local_agent *a)
 	_exit(1);
 }
 
+/* Returns the step to print.  "consul agent" chooses a new run directory. */
+static const char *
+start_agent(const struct local_agent *a)
+{
+	if (strcmp(a->run_dir, CONTROL_RUN_DIR) == 0 &&
+	    installation_is_consul())
+		return "No agent runs; start \"consul agent\" or its unit, and "
+		    "then repeat this command";
+	return start_service(a) ? "Starting the agent" :
+	    "Waiting for the agent; start it now";
+}
+
 /* Returns true also if this user may not connect, or cannot see the process. */
 static bool
 has_socket(const struct local_agent *a)
@@ -319,8 +331,7 @@ local_agent_request(struct local_agent *a, const struct control_request *q)
 			(void)kill(pid, CONTROL_SIGNAL);
 			seen = now_s();
 		} else if (may_start) {
-			print_step(start_service(a) ? "Starting the agent" :
-			    "Waiting for the agent; start it now");
+			print_step(start_agent(a));
 			may_start = false;
 		}
 		if (is_readable(a->listener)) {

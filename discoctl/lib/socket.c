@@ -54,7 +54,7 @@ socket_default(const struct ctl *c)
 {
 	const struct consul_agent *agent = NULL;
 
-	if (c->cmd != NULL && (c->cmd->flags & CMD_OWN) != 0)
+	if (c->has_tickets || (c->cmd != NULL && (c->cmd->flags & CMD_OWN) != 0))
 		agent = installation_agent();
 	return agent != NULL ? agent->address : "unix://" DEFAULT_SOCKET;
 }
@@ -72,6 +72,30 @@ port_has_instance(struct ctl *c, const char *instance)
 	return same;
 }
 
+/* Returns true if "consul agent" runs here, in a cluster with tickets. */
+static bool
+consul_agent_has_tickets(struct ctl *c)
+{
+	const struct consul_agent	*agent = installation_agent();
+	const struct json		*tickets;
+	struct answer			 sock;
+	bool				 found;
+
+	if (agent == NULL)
+		return false;
+	query_caller(c, agent->address, &sock);
+	tickets = json_get(sock.json, "Tickets");
+	found = tickets != NULL && tickets->truth;
+	answer_free(&sock);
+	return found;
+}
+
+static bool
+can_use_socket(const struct ctl *c)
+{
+	return access(socket_default(c) + strlen("unix://"), W_OK) == 0;
+}
+
 static enum socket_use
 find_use(struct ctl *c)
 {
@@ -79,7 +103,9 @@ find_use(struct ctl *c)
 	enum socket_use	 use = SOCKET_UNUSED;
 	const char	*scope;
 
-	if (access(socket_default(c) + strlen("unix://"), W_OK) == -1)
+	if (!can_use_socket(c) && geteuid() == 0)
+		c->has_tickets = consul_agent_has_tickets(c);
+	if (!can_use_socket(c))
 		return SOCKET_UNUSED;
 	query_caller(c, socket_default(c), &sock);
 	scope = text_of(sock.json, "Administers");

@@ -10,8 +10,9 @@
  * then falls back to the socket, and a command that began on the socket never
  * moves to the port.
  *
- * Only disco's own commands look for the socket of "consul agent".  Consul's
- * commands do not, so that root's scripts do not become administrators.
+ * disco's own commands also use the socket of "consul agent".  Consul's commands
+ * do so only for root in a cluster with tickets, which has given root no token.
+ * Elsewhere, root's scripts for Consul must not become administrators.
  */
 #ifndef DISCOCTL_LIB_SOCKET_H
 #define DISCOCTL_LIB_SOCKET_H

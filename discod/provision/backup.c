@@ -45,6 +45,9 @@ read_backup(const struct provision *p, struct errand *e)
 	int	 fd = open(p->cfg->restore, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	char	*why;
 
+	if (fd == -1 && errno == EACCES)
+		return xstrdup("Permission denied; put the backup where the "
+		    "agent's user can read it");
 	if (fd == -1)
 		return xstrdup(strerror(errno));
 	why = errand_run_backup(p, fd, e);
