@@ -74,7 +74,7 @@ struct ctl {
 	bool			 hinted;	/* a hint was printed */
 	bool			 warned;	/* see permission_warn() */
 	enum socket_use		 socket_use;
-	bool			 has_tickets;	/* of "consul agent"; socket.c */
+	bool			 has_tickets;	/* see socket.h */
 	bool			 port_used;	/* it has sent a response */
 	char			 socket_addr[128];	/* replaces the port */
 };

@@ -54,7 +54,8 @@ socket_default(const struct ctl *c)
 {
 	const struct consul_agent *agent = NULL;
 
-	if (c->has_tickets || (c->cmd != NULL && (c->cmd->flags & CMD_OWN) != 0))
+	if (c->has_tickets ||
+	    (c->cmd != NULL && (c->cmd->flags & CMD_OWN) != 0))
 		agent = installation_agent();
 	return agent != NULL ? agent->address : "unix://" DEFAULT_SOCKET;
 }

@@ -10,9 +10,10 @@
  * then falls back to the socket, and a command that began on the socket never
  * moves to the port.
  *
- * disco's own commands also use the socket of "consul agent".  Consul's commands
- * do so only for root in a cluster with tickets, which has given root no token.
- * Elsewhere, root's scripts for Consul must not become administrators.
+ * disco's own commands also use the socket of "consul agent".  Consul's
+ * commands do so only for root, and only if the cluster has tickets, because
+ * such a cluster has given root no token.  Elsewhere, root's scripts for Consul
+ * must not become administrators.
  */
 #ifndef DISCOCTL_LIB_SOCKET_H
 #define DISCOCTL_LIB_SOCKET_H
