@@ -170,11 +170,17 @@ send_to_wait(struct local_read *c)
 	send_call(c);
 }
 
-/* Has a server respond without waiting. */
+/*
+ * Has a server respond at once.  A stale call keeps its index, by which rpcd
+ * recognizes a server that is behind the caller.
+ */
 static void
 send_to_read(struct local_read *c)
 {
-	c->options.min_query_index = 0;
+	if (c->options.allow_stale)
+		c->options.max_query_time = NS_PER_MS;
+	else
+		c->options.min_query_index = 0;
 	send_call(c);
 }
 

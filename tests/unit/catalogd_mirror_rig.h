@@ -32,6 +32,7 @@ struct rig {
 	size_t			 dials, bytes;	/* bytes that the server streamed */
 	size_t			 queries;	/* for whole lists, at the server */
 	int64_t			 wait_ns;	/* of the last call */
+	uint64_t		 min_index;	/* of the last call */
 };
 
 /* ---- the client's surroundings ---- */
@@ -73,6 +74,7 @@ on_call(const struct msg_call *m, const uint8_t *body, size_t len,
 	ck_assert_int_eq(schema_decode_all(&key_request_schema, body, len, &req,
 	    NULL), 0);
 	g->wait_ns = req.max_query_time;
+	g->min_index = req.min_query_index;
 	schema_clear(&key_request_schema, &req);
 	g->queries += strncmp(m->method, "Disco.", strlen("Disco.")) != 0;
 	if (g->down)

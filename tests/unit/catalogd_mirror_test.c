@@ -349,6 +349,30 @@ START_TEST(stalled_stream_does_not_outlast_a_revocation)
 }
 END_TEST
 
+/* Without the index, rpcd could not tell that the server is behind. */
+START_TEST(stale_query_keeps_its_index_when_the_rowset_is_in_doubt)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
+	struct answer		a;
+	uint64_t		index = follow(&g, &req);
+
+	/* The check at the end of the wait finds other permissions. */
+	req.allow_stale = true;
+	req.max_query_time = 5 * NS_PER_MS;
+	stream_pause(g.to_server);
+	g.t.w.conf.acl.default_allow = true;
+	stage_reload(&g.t);
+	g.queries = 0;
+	(void)query(&g, &req, index, &a);
+	ck_assert_uint_eq(expect_current(&g, &req, &a), index);
+	ck_assert_uint_eq(g.queries, 1);
+	ck_assert_uint_eq(g.min_index, index);
+	ck_assert_int_eq(g.wait_ns, NS_PER_MS);
+	rig_clear(&g);
+}
+END_TEST
+
 START_TEST(lost_stream_resumes_without_a_snapshot)
 {
 	struct rig		g;
@@ -840,6 +864,7 @@ UNIT_MAIN("catalogd_mirror",
     lagging_rowset_keeps_no_query_waiting,
     stalled_stream_does_not_outlast_a_default_policy,
     stalled_stream_does_not_outlast_a_revocation,
+    stale_query_keeps_its_index_when_the_rowset_is_in_doubt,
     lost_stream_resumes_without_a_snapshot,
     waiting_query_moves_to_a_server,
     moved_query_gets_its_jitter_only_once,
