@@ -168,11 +168,13 @@ def main():
         step(site, [DICE.choice([kill, partition, lag, power_cut])], True)
     site.verify_upgrade()
 
-    shell("say", "Consul is started on every data directory")
+    shell("say", "Consul is started on every data directory that has had its log")
     for host in site.servers:
         host.stop("KILL")
+    # A new server has no fence if the last Consul server stopped before they could meet.
     for host in site.servers:
-        host.refuses_consul()
+        if host in site.hosts[:VOTERS] or os.path.exists(host.data + "/catalog/consul"):
+            host.refuses_consul()
     for host in site.servers:
         host.start("disco")
     site.verify_data()
