@@ -40,6 +40,7 @@ has_ended() { # NODE
 }
 # Consul compares its services with the catalog about once a minute, also while it leaves.
 # It then registers again, and stays in the catalog until the leader next reconciles.
+# That can follow its removal so closely that a watcher misses the removal.
 declare -A REGISTERED_LATE
 leaves() { # NODE DESCRIPTION
 	local before
@@ -414,11 +415,11 @@ CHECK node5/batch passing( critical passing)? gone $(if_late node5 '(passing gon
 CHECK node4/_service_maintenance:web critical gone
 CHECK node5/_node_maintenance critical gone
 CHECK ext/ext passing
-NODE $F 1 gone (2( 3)?$(if_late "$F" '|2 gone 3( 4)?'))
-NODE node5 1 gone (2( 3)?$(if_late node5 '|2 gone 3( 4)?'))
+NODE $F 1 (gone 2( 3)?$(if_late "$F" '|(gone )?2 gone 3( 4)?'))
+NODE node5 1 (gone 2( 3)?$(if_late node5 '|(gone )?2 gone 3( 4)?'))
 NODE * 1
 SERVICE $F/consul 1 gone 2
-SERVICE node5/* 1 gone (2$(if_late node5 '|2 gone 3'))
+SERVICE node5/* 1 (gone 2$(if_late node5 '|(gone )?2 gone 3'))
 SERVICE * 1
 E
 }
