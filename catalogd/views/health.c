@@ -321,6 +321,18 @@ add_row(const struct list_row *row, void *arg)
 }
 
 /*
+ * A cluster that is rebuilt from a backup has lower indexes.  A response that
+ * came later, from a server with a leader, therefore counts as the newer one.
+ */
+static bool
+is_newer(const struct health_list *list, const struct old *o,
+    const struct indexed_check_service_nodes *a)
+{
+	return list->index > a->index &&
+	    (list->at_ms >= o->at || !a->known_leader);
+}
+
+/*
  * Replaces a saved response, and its decoded form, with the list of DNS if that
  * is newer.  An instance that DNS may not read stays as it was.
  */
@@ -331,7 +343,7 @@ renew(struct health *h, struct old *o, const struct service_request *q,
 	struct renewal	r = { q, k->acl, &a->nodes };
 	size_t		kept = 0;
 
-	if (k->list.index <= a->index || !is_ours(h, q) || q->connect ||
+	if (!is_newer(&k->list, o, a) || !is_ours(h, q) || q->connect ||
 	    q->ingress || !str_empty(q->filter) || !str_empty(q->source.node))
 		return;
 	for (size_t i = 0; i < a->nodes.n; i++)
@@ -627,9 +639,9 @@ begin(struct health *h, const struct service_request *q,
 	    schema_decode_all(&indexed_check_service_nodes_schema, o->body.p,
 	    o->body.len, a, NULL) == -1)
 		return NULL;
+	/* The entry stays, or a view that may be older would take its place. */
 	if (!may_read_all(k->acl, &a->nodes)) {
 		schema_clear(&indexed_check_service_nodes_schema, a);
-		old_free(h, o);
 		return NULL;
 	}
 	renew(h, o, q, k, a);

@@ -271,6 +271,7 @@ START_TEST(newer_list_replaces_what_both_tokens_may_read)
 	ck_assert_int_eq(s.a.last_contact, NS_PER_S);
 
 	server_says(&s, "passing");
+	s.k.list.at_ms = s.k.now;
 	s.k.list.acl = all_but_node("n1");
 	s.k.acl = all_but_node("n3");
 	ck_assert_int_eq(count(&s), 2);
@@ -279,6 +280,41 @@ START_TEST(newer_list_replaces_what_both_tokens_may_read)
 	ck_assert_int_eq(s.a.nodes.item[1].service.port, 82);
 	acl_drop(s.k.list.acl);
 	acl_drop(s.k.acl);
+	teardown(&s);
+}
+END_TEST
+
+START_TEST(list_from_before_a_rebuild_does_not_replace_a_later_response)
+{
+	struct asking	s;
+
+	setup(&s);
+	s.k.list = (struct health_list){
+		.index = 300, .at_ms = s.k.now, .each_row = each_row
+	};
+	s.k.now += 2000;
+	server_says(&s, "passing");
+	ck_assert_int_eq(count(&s), 2);
+	ck_assert_str_eq(s.a.nodes.item[0].node.node, "n1");
+	ck_assert_uint_eq(s.a.index, 7);
+	teardown(&s);
+}
+END_TEST
+
+START_TEST(view_does_not_replace_a_response_that_the_token_may_not_read)
+{
+	struct asking	s;
+	struct msg_view	view = { 0 };
+
+	setup(&s);
+	server_says(&s, "passing");
+	s.k.view = &view;
+	s.k.acl = all_but_node("n1");
+	ck_assert_int_eq(count(&s), -1);
+	ck_assert_int_eq(count(&s), -1);
+	acl_drop(s.k.acl);
+	s.k.acl = NULL;
+	ck_assert_int_eq(count(&s), 2);
 	teardown(&s);
 }
 END_TEST
@@ -475,6 +511,8 @@ END_TEST
 UNIT_MAIN("catalogd_health",
     max_stale_bounds_the_age_of_an_answer,
     newer_list_replaces_what_both_tokens_may_read,
+    list_from_before_a_rebuild_does_not_replace_a_later_response,
+    view_does_not_replace_a_response_that_the_token_may_not_read,
     idle_answers_go_before_those_of_the_largest_token,
     token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,
