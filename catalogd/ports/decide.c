@@ -65,12 +65,26 @@ consult_token(struct ports *all, struct port *port, struct claim *claim)
 
 /* Drops a reservation that has lost, and reopens a closed use that now wins. */
 static void
+apply_decision(struct ports *all, struct claim *claim)
+{
+	const bool lost = claim->use.winner != NULL || claim_is_forbidden(claim);
+
+	if (claim->lost != lost)
+		claim->of->version = ++all->changes;
+	claim->lost = lost;
+	claim->decided = true;
+	claim->use.facts.closed &= lost;
+	if (lost && claim->use.facts.reserved && !claim->use.facts.closed)
+		ports_drop(all, claim->of);
+}
+
+static void
 decide_port(struct ports *all, struct port *port)
 {
 	struct claim	*claim, *next;
 	bool		 changed = false;
 
-	port->unresolved = false;
+	port->unresolved = port->all_dirty = false;
 	ports_compete(port, NULL, NULL);
 	TAILQ_FOREACH(claim, &port->claims, entry)
 		changed |= consult_token(all, port, claim);
@@ -78,17 +92,25 @@ decide_port(struct ports *all, struct port *port)
 		all->changes++;
 		ports_compete(port, NULL, NULL);
 	}
-	TAILQ_FOREACH_SAFE(claim, &port->claims, entry, next) {
-		const bool lost = claim->use.winner != NULL ||
-		    claim_is_forbidden(claim);
+	TAILQ_FOREACH_SAFE(claim, &port->claims, entry, next)
+		apply_decision(all, claim);
+}
 
-		if (claim->lost != lost)
-			claim->of->version = ++all->changes;
-		claim->lost = lost;
-		claim->use.facts.closed &= lost;
-		if (lost && claim->use.facts.reserved &&
-		    !claim->use.facts.closed)
-			ports_drop(all, claim->of);
+/* A check displaces nothing, so the earlier decisions remain valid. */
+static void
+decide_new_checks(struct ports *all, struct port *port)
+{
+	struct claim *claim;
+
+	TAILQ_FOREACH_REVERSE(claim, &port->claims, claims, entry) {
+		if (claim->decided)
+			break;
+		ports_compete(port, claim, NULL);
+		if (consult_token(all, port, claim)) {
+			all->changes++;
+			ports_compete(port, claim, NULL);
+		}
+		apply_decision(all, claim);
 	}
 }
 
@@ -118,7 +140,10 @@ ports_decide(struct ports *all)
 	while ((port = LIST_FIRST(&all->dirty)) != NULL) {
 		LIST_REMOVE(port, dirty_entry);
 		port->dirty = false;
-		decide_port(all, port);
+		if (port->all_dirty)
+			decide_port(all, port);
+		else
+			decide_new_checks(all, port);
 	}
 	if (all->decided == all->changes)
 		return;

@@ -21,6 +21,7 @@ struct claim {
 	bool			 agents_own;	/* The agent listens there. */
 	bool			 restricted;	/* It needs agent:write. */
 	bool			 lost;		/* It is not in force. */
+	bool			 decided;	/* lost has been set. */
 };
 
 /* A service, a check, or one reservation. */
@@ -43,11 +44,12 @@ struct claimant {
 };
 
 struct port {
-	TAILQ_HEAD(, claim)	 claims;	/* The checks come last. */
+	TAILQ_HEAD(claims, claim) claims;	/* The checks come last. */
 	LIST_ENTRY(port)	 entry, dirty_entry;
 	size_t			 n, nowned;	/* See port_is_owned(). */
 	uint16_t		 number;
-	bool			 dirty;		/* It must be decided again. */
+	bool			 dirty;		/* Some claims must be decided. */
+	bool			 all_dirty;	/* Not only its new checks. */
 	bool			 unresolved;	/* A token is unresolved. */
 };
 

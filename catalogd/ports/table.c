@@ -33,12 +33,19 @@ ports_find(const struct ports *all, const char *id, bool of_check)
 
 /* ---- the index by port ---- */
 
-void
-ports_touch(struct ports *all, struct port *port)
+static void
+mark_dirty(struct ports *all, struct port *port)
 {
 	if (!port->dirty)
 		LIST_INSERT_HEAD(&all->dirty, port, dirty_entry);
 	port->dirty = true;
+}
+
+void
+ports_touch(struct ports *all, struct port *port)
+{
+	mark_dirty(all, port);
+	port->all_dirty = true;
 }
 
 static void
@@ -59,7 +66,11 @@ link_claim(struct ports *all, struct claim *claim)
 	(*slot)->n++;
 	all->nclaims++;
 	(*slot)->nowned += port_is_owned(&claim->use);
-	if ((*slot)->nowned > 0)
+	if ((*slot)->nowned == 0)
+		return;
+	if (port_is_check(&claim->use))
+		mark_dirty(all, *slot);
+	else
 		ports_touch(all, *slot);
 }
 
@@ -68,7 +79,7 @@ unlink_claim(struct ports *all, struct claim *claim)
 {
 	struct port *port = all->by_number[claim->use.at.port];
 
-	if (port->nowned > 0)
+	if (port->nowned > 0 && !port_is_check(&claim->use))
 		ports_touch(all, port);
 	TAILQ_REMOVE(&port->claims, claim, entry);
 	port->nowned -= port_is_owned(&claim->use);

@@ -829,7 +829,7 @@ START_TEST(the_largest_owner_gets_no_more_named_ports)
 }
 END_TEST
 
-/* Returns the processor time of 2,000 instances that use so many ports. */
+/* Returns the processor time of 4,000 instances that use so many ports. */
 static clock_t
 cost_of_instances(int nports)
 {
@@ -838,7 +838,7 @@ cost_of_instances(int nports)
 
 	begin_empty(false);
 	accepted("web", "web", WEB);
-	for (int i = 0; i < 2000; i++) {
+	for (int i = 0; i < 4000; i++) {
 		(void)snprintf(id, sizeof(id), "ads%d", i);
 		(void)snprintf(members, sizeof(members), "\"Port\":%d,"
 		    CHECK("TCP", "127.0.0.1:%d"), 1000 + i % nports,
@@ -851,7 +851,7 @@ cost_of_instances(int nports)
 
 START_TEST(instances_on_one_port_cost_no_more_than_others)
 {
-	const clock_t spread = cost_of_instances(2000);
+	const clock_t spread = cost_of_instances(4000);
 
 	ck_assert_int_lt(cost_of_instances(1), 4 * spread);
 }
