@@ -18,7 +18,7 @@
 struct opts {
 	struct sim_conf	 conf;
 	uint32_t	 hosts;
-	unsigned	 runs, seconds, jobs;
+	unsigned	 runs, seconds, jobs, share;
 	double		 loss;
 	const char	*self;
 };
@@ -65,6 +65,7 @@ usage(void)
 "	-S	loss delays streams, too (scenarios: always)\n"
 "	-t S	table slow: so long for each point of the grid (120)\n"
 "	-v	print what the cores note\n"
+"	-w N	table slow: the percentage of slow members (1, 10, 25 and 30)\n"
 "	-z	datagrams go through checksum, compression and encryption\n");
 	exit(2);
 }
@@ -281,7 +282,7 @@ print_tables(const struct opts *o, char **name, int n)
 {
 	struct table_opts	 t = {
 		.conf = o->conf, .hosts = o->hosts, .loss = o->loss,
-		.runs = o->runs, .seconds = o->seconds
+		.runs = o->runs, .seconds = o->seconds, .share = o->share
 	};
 	size_t			 k;
 	int			 i;
@@ -354,6 +355,9 @@ option(struct opts *o, int c, const char *arg)
 	case 'v':
 		o->conf.loud = true;
 		break;
+	case 'w':
+		o->share = (unsigned)number(arg, 1, 30);
+		break;
 	case 'z':
 		o->conf.sealed = true;
 		break;
@@ -372,7 +376,7 @@ main(int argc, char **argv)
 	sim_conf_init(&o.conf);
 	o.jobs = cpus < 1 ? 1 : cpus > JOBS_MAX ? JOBS_MAX : (unsigned)cpus;
 	o.self = argv[0];
-	while ((c = getopt(argc, argv, "Sb:i:j:k:l:n:p:r:s:t:vz")) != -1)
+	while ((c = getopt(argc, argv, "Sb:i:j:k:l:n:p:r:s:t:vw:z")) != -1)
 		option(&o, c, optarg);
 	argc -= optind;
 	argv += optind;

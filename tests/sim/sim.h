@@ -288,6 +288,7 @@ struct table_opts {
 	uint32_t	 hosts;		/* 0: all sizes of the table */
 	double		 loss;		/* < 0: all */
 	unsigned	 runs, seconds;
+	unsigned	 share;		/* percent of slow members; 0: several */
 };
 struct table {
 	const char	*name;

@@ -118,15 +118,16 @@ part(const struct table_opts *o, uint32_t hosts, bool messages_only,
     double hours)
 {
 	struct wrong	swim = { 0 }, r;
-	size_t		i, k;
+	const unsigned	*share = o->share != 0 ? &o->share : shares;
+	size_t		i, k, n = o->share != 0 ? 1 : NELEM(shares);
 
-	for (i = 0; i < NELEM(shares); i++)
+	for (i = 0; i < n; i++)
 		for (k = 0; k < NELEM(variants); k++) {
-			r = measure_grid(o, hosts, messages_only, shares[i],
+			r = measure_grid(o, hosts, messages_only, share[i],
 			    &variants[k]);
 			if (k == 0)
 				swim = r;
-			printf("%6u %3u %%  %-8s  %-9s", hosts, shares[i],
+			printf("%6u %3u %%  %-8s  %-9s", hosts, share[i],
 			    messages_only ? "messages" : "all",
 			    variants[k].name);
 			print_row(&r, &swim, hours);
