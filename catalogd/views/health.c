@@ -615,6 +615,14 @@ correct_old(struct old *o, struct indexed_check_service_nodes *a,
 	return HEALTH_CORRECTED;
 }
 
+static bool
+view_may_be_older(const struct health_known *k, const struct old *o,
+    const struct indexed_check_service_nodes *a)
+{
+	return k->view != NULL && k->list.index != a->index &&
+	    k->list.at_ms < o->at;
+}
+
 /* Reads what there is to be corrected.  NULL: nothing. */
 static struct old *
 begin(struct health *h, const struct service_request *q,
@@ -639,8 +647,10 @@ begin(struct health *h, const struct service_request *q,
 	    schema_decode_all(&indexed_check_service_nodes_schema, o->body.p,
 	    o->body.len, a, NULL) == -1)
 		return NULL;
-	/* The entry stays, or a view that may be older would take its place. */
 	if (!may_read_all(k->acl, &a->nodes)) {
+		/* Without the entry, the next request gets the view. */
+		if (!view_may_be_older(k, o, a))
+			old_free(h, o);
 		schema_clear(&indexed_check_service_nodes_schema, a);
 		return NULL;
 	}

@@ -301,7 +301,7 @@ START_TEST(list_from_before_a_rebuild_does_not_replace_a_later_response)
 }
 END_TEST
 
-START_TEST(view_does_not_replace_a_response_that_the_token_may_not_read)
+START_TEST(older_view_does_not_replace_a_response_that_the_token_may_not_read)
 {
 	struct asking	s;
 	struct msg_view	view = { 0 };
@@ -316,6 +316,30 @@ START_TEST(view_does_not_replace_a_response_that_the_token_may_not_read)
 	s.k.acl = NULL;
 	ck_assert_int_eq(count(&s), 2);
 	teardown(&s);
+}
+END_TEST
+
+/* The list has the response's index in the first round, and is later in the second. */
+START_TEST(current_view_replaces_a_response_that_the_token_may_not_read)
+{
+	static const struct health_list	lists[] = {
+		{ .index = 7, .at_ms = 500 }, { .index = 8, .at_ms = 2000 }
+	};
+	struct asking			s;
+	struct msg_view			view = { 0 };
+
+	for (size_t i = 0; i < NELEM(lists); i++) {
+		setup(&s);
+		server_says(&s, "passing");
+		s.k.now = 3000;
+		s.k.view = &view;
+		s.k.list = lists[i];
+		s.k.acl = all_but_node("n1");
+		ck_assert_int_eq(count(&s), -1);
+		ck_assert_int_eq(count(&s), 0);
+		acl_drop(s.k.acl);
+		teardown(&s);
+	}
 }
 END_TEST
 
@@ -512,7 +536,8 @@ UNIT_MAIN("catalogd_health",
     max_stale_bounds_the_age_of_an_answer,
     newer_list_replaces_what_both_tokens_may_read,
     list_from_before_a_rebuild_does_not_replace_a_later_response,
-    view_does_not_replace_a_response_that_the_token_may_not_read,
+    older_view_does_not_replace_a_response_that_the_token_may_not_read,
+    current_view_replaces_a_response_that_the_token_may_not_read,
     idle_answers_go_before_those_of_the_largest_token,
     token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,
