@@ -321,15 +321,16 @@ add_row(const struct list_row *row, void *arg)
 }
 
 /*
- * A cluster that is rebuilt from a backup has lower indexes.  A response that
- * came later, from a server with a leader, therefore counts as the newer one.
+ * Returns true if a server with a leader sent a different state after the list's
+ * last confirmation.  The list can still have the higher index, because a cluster
+ * that is rebuilt from a backup has lower ones.
  */
 static bool
-is_newer(const struct health_list *list, const struct old *o,
+is_older(const struct health_list *list, const struct old *o,
     const struct indexed_check_service_nodes *a)
 {
-	return list->index > a->index &&
-	    (list->at_ms >= o->at || !a->known_leader);
+	return list->index != 0 && list->index != a->index &&
+	    list->at_ms < o->at && a->known_leader;
 }
 
 /*
@@ -343,7 +344,8 @@ renew(struct health *h, struct old *o, const struct service_request *q,
 	struct renewal	r = { q, k->acl, &a->nodes };
 	size_t		kept = 0;
 
-	if (!is_newer(&k->list, o, a) || !is_ours(h, q) || q->connect ||
+	if (k->list.each_row == NULL || k->list.index <= a->index ||
+	    is_older(&k->list, o, a) || !is_ours(h, q) || q->connect ||
 	    q->ingress || !str_empty(q->filter) || !str_empty(q->source.node))
 		return;
 	for (size_t i = 0; i < a->nodes.n; i++)
@@ -615,14 +617,6 @@ correct_old(struct old *o, struct indexed_check_service_nodes *a,
 	return HEALTH_CORRECTED;
 }
 
-static bool
-view_may_be_older(const struct health_known *k, const struct old *o,
-    const struct indexed_check_service_nodes *a)
-{
-	return k->view != NULL && k->list.index != a->index &&
-	    k->list.at_ms < o->at;
-}
-
 /* Reads what there is to be corrected.  NULL: nothing. */
 static struct old *
 begin(struct health *h, const struct service_request *q,
@@ -648,8 +642,8 @@ begin(struct health *h, const struct service_request *q,
 	    o->body.len, a, NULL) == -1)
 		return NULL;
 	if (!may_read_all(k->acl, &a->nodes)) {
-		/* Without the entry, the next request gets the view. */
-		if (!view_may_be_older(k, o, a))
+		/* Without the entry, the next request gets the data of DNS. */
+		if (!is_older(&k->list, o, a))
 			old_free(h, o);
 		schema_clear(&indexed_check_service_nodes_schema, a);
 		return NULL;

@@ -34,6 +34,7 @@ struct health_list {
 	int64_t				 lag_ns; /* LastContact at that time */
 	const struct acl		*acl;	/* of DNS; NULL allows all */
 	const struct list_reader	*reader;
+	/* NULL if the rows must not be used. */
 	void	(*each_row)(const struct list_reader *, list_row_fn *, void *);
 };
 

@@ -306,9 +306,11 @@ views_last_answer(struct views *vs, const struct service_request *q, bool led,
 	const struct view	*v;
 
 	v = find(vs, VIEW_SERVICE, q->service_name, NULL);
-	if (!led && v != NULL &&
-	    vs->ops.token(NULL, &k.list.acl, vs->ops.arg) == TOKEN_VALID)
+	if (v != NULL)
 		instances_lend(v->instances, &k.list);
+	if (led || v == NULL ||
+	    vs->ops.token(NULL, &k.list.acl, vs->ops.arg) != TOKEN_VALID)
+		k.list.each_row = NULL;
 	state = vs->ops.token(k.overlay.token, &k.acl, vs->ops.arg);
 	if (state == TOKEN_DENIED)
 		return HEALTH_DENIED;

@@ -396,13 +396,13 @@ instances_restart(struct instances *s)
 void
 instances_lend(const struct instances *s, struct health_list *list)
 {
-	if (s == NULL || !s->intact)
+	if (s == NULL)
 		return;
 	list->index = s->index;
 	list->at_ms = s->confirmed_ms;
 	list->lag_ns = s->lag_ns;
 	list->reader = s->reader;
-	list->each_row = s->vs->ops.each_row;
+	list->each_row = s->intact ? s->vs->ops.each_row : NULL;
 }
 
 struct instances *

@@ -19,7 +19,7 @@ void instances_free(struct instances *);
 void instances_resend(struct instances *);
 /* Reads the list again with the current token, and sends nothing until then. */
 void instances_restart(struct instances *);
-/* Fills in all but acl, if the rows are a state of the servers. */
+/* Fills in all but acl.  each_row is NULL unless the rows are those of index. */
 void instances_lend(const struct instances *, struct health_list *);
 /* Sends the views that are due.  Returns when the next is, or UINT64_MAX. */
 uint64_t instances_run(struct views *, uint64_t now_ms);

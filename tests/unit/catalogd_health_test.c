@@ -309,6 +309,7 @@ START_TEST(older_view_does_not_replace_a_response_that_the_token_may_not_read)
 	setup(&s);
 	server_says(&s, "passing");
 	s.k.view = &view;
+	s.k.list = (struct health_list){ .index = 300, .at_ms = 500 };
 	s.k.acl = all_but_node("n1");
 	ck_assert_int_eq(count(&s), -1);
 	ck_assert_int_eq(count(&s), -1);
@@ -319,11 +320,12 @@ START_TEST(older_view_does_not_replace_a_response_that_the_token_may_not_read)
 }
 END_TEST
 
-/* The list has the response's index in the first round, and is later in the second. */
-START_TEST(current_view_replaces_a_response_that_the_token_may_not_read)
+/* DNS has the response's index, a later confirmation, or no list at all. */
+START_TEST(other_views_replace_a_response_that_the_token_may_not_read)
 {
 	static const struct health_list	lists[] = {
-		{ .index = 7, .at_ms = 500 }, { .index = 8, .at_ms = 2000 }
+		{ .index = 7, .at_ms = 500 }, { .index = 8, .at_ms = 2000 },
+		{ .index = 0 }
 	};
 	struct asking			s;
 	struct msg_view			view = { 0 };
@@ -537,7 +539,7 @@ UNIT_MAIN("catalogd_health",
     newer_list_replaces_what_both_tokens_may_read,
     list_from_before_a_rebuild_does_not_replace_a_later_response,
     older_view_does_not_replace_a_response_that_the_token_may_not_read,
-    current_view_replaces_a_response_that_the_token_may_not_read,
+    other_views_replace_a_response_that_the_token_may_not_read,
     idle_answers_go_before_those_of_the_largest_token,
     token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,
