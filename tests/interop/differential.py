@@ -23,6 +23,7 @@ IGNORED = {"Date", "Content-Length", "Transfer-Encoding", "Connection", "Age"}
 GIVEN = ("5ba1ab1e-d15c-0000-0000-00000000d1ff", "40e4a748-2192-161a-0510-9bf59fe950b5",
          "00000000-0000-0000-0000-000000000000")   # ids that are not made up by an agent
 SETTLE_S = 30           # after a change of an agent's, until the servers have it
+FULL_SYNC_S = 180       # Consul's full sync runs every one to two minutes
 SLOW_S = 1
 EPISODE = 40
 MAX_SHOWN = 160
@@ -75,6 +76,18 @@ class Peer:
 
     def put(self, path, body=None):
         return self.send("PUT", path, body)
+
+    def await_node_meta(self):
+        """Waits until the catalog has the metadata of the agent's node.
+
+        Consul drops the metadata when a reload begins, and loads it again only
+        if the reload succeeds.  A full sync in between removes it from the
+        catalog, and only the next full sync puts it back."""
+        deadline = time.monotonic() + FULL_SYNC_S
+        while not self.get("/v1/catalog/node/node1")["Node"]["Meta"]:
+            if time.monotonic() > deadline:
+                sys.exit(f"the catalog of {self.address} has no node metadata {FULL_SYNC_S} s after a reload")
+            time.sleep(0.5)
 
     def clear(self):
         self.names = {}
@@ -210,7 +223,8 @@ class Table(compare.Differences):
 
 class Run:
     def __init__(self, consul, disco, out):
-        self.peers = [Peer(consul), Peer(disco)]
+        self.consul = Peer(consul)
+        self.peers = [self.consul, Peer(disco)]
         self.table = Table(HERE + "/differential.except")
         self.out = open(out, "w")
         self.files = os.path.dirname(out) + "/files"
@@ -296,6 +310,8 @@ class Run:
                 self.ask("PUT", "/v1/agent/reload")
                 # Of a file that both refuse, Consul keeps a half.
                 half = self.status != 200
+                if not half:
+                    self.consul.await_node_meta()
                 continue
             if half and method == "GET":
                 continue

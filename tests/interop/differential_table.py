@@ -292,10 +292,15 @@ def maybe(rng, most, **members):
     return {k: v() if callable(v) else v for k, v in ((k, rng.choice(members[k])) for k in keys)}
 
 
+# A check first runs at a random time within its interval.  If it ran on one
+# agent during the test, the two would report different outputs.
+RARELY = {"interval": "8760h"}
+
+
 def a_check(rng):
-    kind = rng.choice(({"ttl": "1h"}, {"http": "http://127.0.0.1:1/", "interval": "1h"}, {"tcp": "127.0.0.1:1", "interval": "1h"},
-                       {"grpc": "127.0.0.1:1/x", "interval": "1h"}, {"args": ["true", "a b"], "interval": "1h"},
-                       {"alias_service": "none"}, {"ttl": "1h", "interval": "1h"}, {"http": "http://a/"}, {}))
+    kind = rng.choice(({"ttl": "1h"}, {"http": "http://127.0.0.1:1/", **RARELY}, {"tcp": "127.0.0.1:1", **RARELY},
+                       {"grpc": "127.0.0.1:1/x", **RARELY}, {"args": ["true", "a b"], **RARELY},
+                       {"alias_service": "none"}, {"ttl": "1h", **RARELY}, {"http": "http://a/"}, {}))
     return {**kind, **maybe(rng, 4, id=("c1", "c 2", ""), name=("n", "\u00e4"), notes=("some", "a\nb", 'q"q'),
                             status=("passing", "warning", "critical", ""), timeout=("1s", "10s"),
                             deregister_critical_service_after=("10m", "1h"), success_before_passing=(0, 2),
