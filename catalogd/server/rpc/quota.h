@@ -5,7 +5,7 @@
  * Each function returns false and sets the reply's error if a quota is
  * exceeded.  Writes that have not been applied yet count only for the quotas
  * that owners share: a node's services and checks, and the external checks.
- * docs/reference/limits.md lists the values.
+ * docs/reference/limits.md lists the main values.
  */
 #ifndef CATALOGD_SERVER_RPC_QUOTA_H
 #define CATALOGD_SERVER_RPC_QUOTA_H
