@@ -180,7 +180,7 @@ def check_page():
     versions = page_table("What each version added")
     wrong = {row.since for row in ROWS} - {cells[0] for cells in versions}
     told(not wrong, "the page has each version", wrong)
-    named = [(row, since, works) for since, served, other, _ in versions
+    named = [(row, since, works) for since, served, other in versions
              for works, text in ((True, served), (False, other))
              for name in re.findall("`(?:/v1/)?([^`]+)`", text)
              for row in rows_of("route") + rows_of("key") + rows_of("kind") if row.name == name
