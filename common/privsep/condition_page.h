@@ -29,7 +29,11 @@
 #define PAGE_DATACENTERS "docs/guides/datacenters.md"
 #define PAGE_DNS	"docs/guides/dns.md"
 #define PAGE_EXTERNAL	"docs/guides/services.md#check-an-external-service"
+#define PAGE_FEATURE_LOSS \
+	"docs/guides/migrate-from-consul.md#if-the-data-uses-features-that-disco-lacks"
 #define PAGE_IDENTITY	"docs/guides/operate.md"
+#define PAGE_IMPORT \
+	"docs/guides/migrate-from-consul.md#if-doctor-reports-import-doubts"
 #define PAGE_LEASES	"docs/guides/services.md#use-a-lease"
 #define PAGE_LIMITS	"docs/reference/limits.md"
 #define PAGE_LOST_WRITES "docs/guides/recovery.md#recover-lost-writes"
