@@ -259,8 +259,8 @@ static const struct route routes[] = {
 	{ "/v1/acl/token/self", M_GET | R_READ, JUDGED, ep_acl_token_self,
 	    "token" },
 	{ "/v1/acl/token", M_PUT | R_LOGGED, JUDGED, ep_acl_create, "token" },
-	{ "/v1/acl/token/", M_GET | M_PUT | M_DELETE | R_READ | R_LOGGED,
-	    JUDGED, ep_acl_token, "token" },
+	{ "/v1/acl/token/", M_GET | M_PUT | M_DELETE | R_READ | R_LOGGED |
+	    R_SECRET_TAIL, JUDGED, ep_acl_token, "token" },
 	{ "/v1/disco/acl/explain/", M_GET, ACL_READ, ep_acl_explain, NULL },
 	{ "/v1/internal/acl/authorize", M_POST, JUDGED, ep_acl_authorize,
 	    NULL },
