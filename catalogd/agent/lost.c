@@ -199,17 +199,27 @@ lost_service_registered(struct agent *a, const struct local_service *s)
 			agent_check_drop(a, c);
 }
 
+struct local_check *
+lost_placeholder(struct agent *a, const char *check_id, const char *service_id)
+{
+	const struct lost	 key = key_of(ID_OF_CHECK, check_id);
+	struct local_check	*c;
+	char			 id[sizeof(PREFIX) + PATH_LEN];
+
+	(void)snprintf(id, sizeof(id), PREFIX "%s", key.file);
+	c = agent_check_find(a, id);
+	return c != NULL && c->placeholder &&
+	    str_equal(c->chk.service_id, service_id) ? c : NULL;
+}
+
 void
 lost_check_registered(struct agent *a, const struct local_check *c)
 {
-	const struct lost	 key = key_of(ID_OF_CHECK, c->chk.check_id);
 	struct local_check	*old;
-	char			 id[sizeof(PREFIX) + PATH_LEN];
 
 	supersede(a, ID_OF_CHECK, c->chk.check_id, c->source);
-	(void)snprintf(id, sizeof(id), PREFIX "%s", key.file);
-	if ((old = agent_check_find(a, id)) != NULL && old->placeholder &&
-	    str_equal(old->chk.service_id, c->chk.service_id))
+	old = lost_placeholder(a, c->chk.check_id, c->chk.service_id);
+	if (old != NULL)
 		agent_check_drop(a, old);
 }
 

@@ -25,6 +25,9 @@ void lost_review(struct agent *);
 /* Call these after a registration, and for a service after its checks. */
 void lost_service_registered(struct agent *, const struct local_service *);
 void lost_check_registered(struct agent *, const struct local_check *);
+/* Returns the service's placeholder for that lost check, or NULL. */
+struct local_check *lost_placeholder(struct agent *, const char *check_id,
+    const char *service_id);
 
 /* The service's ID is NULL unless it has a placeholder for the file. */
 typedef void lost_fn(const char *file, const char *why, const char *service_id);

@@ -114,7 +114,8 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
 	else
 		id = xstrdup(NODE_MAINTENANCE);
-	c = agent_check_find(a, id);
+	if ((c = agent_check_find(a, id)) == NULL && s != NULL)
+		c = lost_placeholder(a, id, s->svc.id);
 	if (m->enable)
 		maintenance_on(a, s, id, m, token, now);
 	else if (c != NULL && a->staging)
