@@ -220,8 +220,8 @@ show(const struct secure *s)
 	unsigned		 step = s->first.step;
 	struct place		 p;
 	size_t			 i;
-	bool			 manual = s->first.order == 0 &&
-				    has_manual_security(s->ctl);
+	const char		*manual = s->first.order == 0 ?
+				    manual_security(s->ctl) : NULL;
 
 	/* Scripts depend on the JSON keys. */
 	table_row(t, json_wanted(s->ctl) ? "Node\tAs\tStep\tBehind" :
@@ -229,7 +229,7 @@ show(const struct secure *s)
 	while ((m = next_member(s, m, &p)) != NULL)
 		table_row(t, "%s\t%s\t%s\t%s%s%s", text_of(m, "Name"),
 		    p.server ? "server" : "client",
-		    manual ? "manual" : steps[p.step].name,
+		    manual != NULL ? "manual" : steps[p.step].name,
 		    behind(s, &p), p.key != NULL ? " " : "",
 		    str_or(p.key, ""));
 	for (i = 0; i < s->lost.n; i++)
@@ -243,9 +243,10 @@ show(const struct secure *s)
 		    "did not report it, and no member is visible\n");
 	if (json_wanted(s->ctl) || !s->known)
 		return;
-	if (manual) {
-		printf("\nThe cluster has its own gossip key, TLS and ACLs, so "
-		    "it needs no phases.\n");
+	if (manual != NULL) {
+		printf(installation_format("\nThe cluster has its own %s.\n"
+		    "Phases do not apply to it; see "
+		    "docs/guides/manual-security.md\n"), manual);
 		return;
 	}
 	printf("\nThe cluster is in phase %u of %u (%s): %s.\n", step,

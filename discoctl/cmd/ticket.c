@@ -142,7 +142,7 @@ fill(struct ctl *c, struct ticket *t)
 {
 	const struct json	*l, *j;
 	struct answer		 ans;
-	const char		*ca;
+	const char		*ca, *manual;
 	int			 rc = -1;
 
 	if (request(c, "GET", PATH, NULL, "creating ticket", &ans) == -1)
@@ -153,11 +153,12 @@ fill(struct ctl *c, struct ticket *t)
 		strs_add(&t->servers, j->str);
 	if (strlen(ca) == 2 * TICKET_CA_LEN && t->servers.n > 0)
 		rc = hex_decode(ca, strlen(ca), t->ca);
-	if (*ca == '\0' && has_manual_security(c))
+	if (*ca == '\0' && (manual = manual_security(c)) != NULL)
 		fprintf(stderr, installation_format(
 		    "Error creating ticket: this cluster has its "
-		    "own gossip key, TLS and ACLs, so it uses no tickets; to "
-		    "set up a host, see docs/guides/manual-security.md\n"));
+		    "own %s. It uses no tickets; to "
+		    "set up a host, see docs/guides/manual-security.md\n"),
+		    manual);
 	else if (rc == -1)
 		fprintf(stderr, installation_format(
 		    "Error creating ticket: tickets require a "

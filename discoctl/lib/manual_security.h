@@ -5,14 +5,13 @@
 #ifndef DISCOCTL_LIB_MANUAL_SECURITY_H
 #define DISCOCTL_LIB_MANUAL_SECURITY_H
 
-#include <stdbool.h>
-
 struct ctl;
 
 /*
- * Returns true if the agent has a gossip key, TLS and ACLs.  The caller must
- * know that they do not come from "discoctl secure".
+ * Returns the agent's protections, such as "gossip key and ACLs, but no TLS", or
+ * NULL if it has none.  The caller must know that they do not come from
+ * "discoctl secure", which refuses a cluster that has any of them.
  */
-bool has_manual_security(struct ctl *c);
+const char *manual_security(struct ctl *c);
 
 #endif
