@@ -76,7 +76,11 @@ main(int argc, char **argv)
 		return 0;
 	if (argc > 2 && strcmp(argv[1], "help") == 0)
 		return help_command(&ctl, argc - 2, argv + 2);
-	if (argc < 2 || strcmp(argv[1], "help") == 0) {
+	if (argc < 2) {
+		help_short(ctl.prog);
+		return STATUS_NO_COMMAND;
+	}
+	if (strcmp(argv[1], "help") == 0) {
 		help_list(ctl.prog, stderr);
 		return STATUS_NO_COMMAND;
 	}

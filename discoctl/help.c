@@ -25,6 +25,22 @@ static const char *const task_titles[] = {
 	[TASK_OTHER] = "Other commands",
 };
 
+/* These come first, in this order, and not under their tasks. */
+static const char *const everyday[] = {
+	"members", "catalog services", "services install", "checks", "maint",
+	"doctor", "why", "history", "kv get", "kv put", "reload",
+	"snapshot save"
+};
+
+static bool
+is_everyday(const struct command *cmd)
+{
+	for (size_t i = 0; i < NELEM(everyday); i++)
+		if (strcmp(cmd->name, everyday[i]) == 0)
+			return true;
+	return false;
+}
+
 /* Is there a command of several words that starts with these? */
 static bool
 is_group(const char *words)
@@ -91,17 +107,39 @@ name_width(enum command_task task)
 	return (int)width;
 }
 
+static void
+list_everyday(const char *prog, FILE *out)
+{
+	const struct command	*cmd;
+
+	fprintf(out, "Usage: %s [--version] [--help] <command> [<args>]\n\n"
+	    "Everyday commands:\n", prog);
+	for (size_t i = 0; i < NELEM(everyday); i++)
+		for (cmd = commands; cmd < commands + ncommands; cmd++)
+			if (strcmp(cmd->name, everyday[i]) == 0)
+				fprintf(out, "    %-*s  %s\n", NAME_WIDTH,
+				    cmd->name, cmd->summary);
+}
+
+void
+help_short(const char *prog)
+{
+	list_everyday(prog, stderr);
+	fprintf(stderr, "\nRun \"%s -help\" to list all commands.\n"
+	    "Run \"%s help COMMAND\" for a command's options and examples.\n",
+	    prog, prog);
+}
+
 void
 help_list(const char *prog, FILE *out)
 {
 	const struct command	*cmd;
 
-	fprintf(out, "Usage: %s [--version] [--help] <command> [<args>]\n",
-	    prog);
+	list_everyday(prog, out);
 	for (cmd = commands; cmd < commands + ncommands; cmd++) {
 		if (cmd == commands || cmd->task != cmd[-1].task)
 			fprintf(out, "\n%s:\n", task_titles[cmd->task]);
-		if (!stands_below(cmd))
+		if (!stands_below(cmd) && !is_everyday(cmd))
 			fprintf(out, "    %-*s  %s\n", name_width(cmd->task),
 			    cmd->name, cmd->summary);
 	}
@@ -125,24 +163,26 @@ list_group(const char *prog, const char *group, FILE *out)
 	    "examples.\n", prog, group);
 }
 
-/* Prints the command that argv[n] was probably meant to continue. */
+/* Rejects argv[n], and prints the nearest command or how to list them. */
 static void
-suggest(const char *prog, int n, char **argv)
+suggest(const char *prog, const char *group, int n, char **argv)
 {
 	struct strs	 words = { 0 };
-	const char	*nearest;
+	const char	*nearest, *space = n == 0 ? "" : " ";
 
 	command_next_words(n, argv, &words);
 	if (n == 0)
 		strs_add(&words, "help");
 	nearest = spelling_nearest(argv[n], (const char *const *)words.item,
 	    words.n);
-	if (nearest != NULL) {
-		fprintf(stderr, "Did you mean \"%s", prog);
-		for (int i = 0; i < n; i++)
-			fprintf(stderr, " %s", argv[i]);
-		fprintf(stderr, " %s\"?\n", nearest);
-	}
+	fprintf(stderr, "%s: unknown command: %s%s%s\n", prog, group, space,
+	    argv[n]);
+	if (nearest != NULL)
+		fprintf(stderr, "Did you mean \"%s %s%s%s\"?\n", prog, group,
+		    space, nearest);
+	else
+		fprintf(stderr, "Run \"%s %s%s-help\" to list the commands.\n",
+		    prog, group, space);
 	strs_clear(&words);
 }
 
@@ -152,18 +192,15 @@ help_partial(const struct ctl *c, int argc, char **argv, bool asked)
 	int	 words, status = STATUS_NO_COMMAND;
 	char	*group = group_of(argc, argv, &words);
 
-	if (group != NULL) {
-		list_group(c->prog, group, asked ? stdout : stderr);
+	if (group != NULL)
 		status = asked ? 0 : 1;
-	} else
-		help_list(c->prog, stderr);
 	if (advice_wanted(c) &&
-	    (group == NULL || (words < argc && argv[words][0] != '-'))) {
-		fflush(stdout);
-		fprintf(stderr, "%s: unknown command: %s%s%s\n", c->prog,
-		    str_or(group, ""), group == NULL ? "" : " ", argv[words]);
-		suggest(c->prog, words, argv);
-	}
+	    (group == NULL || (words < argc && argv[words][0] != '-')))
+		suggest(c->prog, str_or(group, ""), words, argv);
+	else if (group != NULL)
+		list_group(c->prog, group, asked ? stdout : stderr);
+	else
+		help_short(c->prog);
 	free(group);
 	return status;
 }

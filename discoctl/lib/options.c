@@ -235,13 +235,14 @@ nearest_option(const struct parser *p, const char *name)
 	return nearest;
 }
 
-/* Prints the help after an error, and the suggested option, if any. */
+/* Follows an error with the suggested option, or else with the help. */
 static bool
 reject(const struct parser *p, const char *suggestion)
 {
-	usage(p->ctl, p->own, stderr);
 	if (suggestion != NULL && advice_wanted(p->ctl))
-		fprintf(stderr, "\nDid you mean -%s?\n", suggestion);
+		fprintf(stderr, "Did you mean -%s?\n", suggestion);
+	else
+		usage(p->ctl, p->own, stderr);
 	*p->status = 1;
 	return false;
 }
