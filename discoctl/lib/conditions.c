@@ -23,8 +23,9 @@ conditions_decode(const struct answer *ans, struct condition_report *r)
 	    err, sizeof(err), NULL);
 }
 
-void
-conditions_brief(struct ctl *c, struct strs *lines)
+static void
+add_lines(struct ctl *c, const char *path,
+    bool (*wanted)(const struct condition *), struct strs *lines)
 {
 	struct condition_report	 r;
 	const struct condition	*x;
@@ -32,12 +33,12 @@ conditions_brief(struct ctl *c, struct strs *lines)
 	char			*line;
 	size_t			 i;
 
-	if (request(c, "GET", CONDITIONS_PATH, NULL, NULL, &ans) == -1)
+	if (request(c, "GET", path, NULL, NULL, &ans) == -1)
 		return;
 	(void)conditions_decode(&ans, &r);
 	for (i = 0; i < r.conditions.n; i++) {
 		x = &r.conditions.item[i];
-		if (strcmp(str_or(x->severity, ""), "notice") == 0)
+		if (!wanted(x))
 			continue;
 		xasprintf(&line, "%s: %s. %s", str_or(x->node, ""),
 		    str_or(x->summary, ""), str_or(x->evidence, ""));
@@ -52,6 +53,41 @@ static bool
 is_kind(const struct condition *x, enum condition_kind kind)
 {
 	return strcmp(str_or(x->kind, ""), condition_name(kind)) == 0;
+}
+
+static bool
+is_problem(const struct condition *x)
+{
+	return !str_equal(x->severity, "notice");
+}
+
+void
+conditions_brief(struct ctl *c, struct strs *lines)
+{
+	add_lines(c, CONDITIONS_PATH, is_problem, lines);
+}
+
+static bool
+is_not_in_effect(const struct condition *x)
+{
+	static const enum condition_kind kinds[] = {
+		CONDITION_DEFINITION_IGNORED, CONDITION_NOT_RESTORED,
+		CONDITION_CONTAINER_MISCONFIGURED, CONDITION_SCRIPT_NOT_RUN,
+		CONDITION_RELOAD_FAILED, CONDITION_EDIT_BREAKS_START,
+		CONDITION_RELOAD_NEEDED, CONDITION_FILE_NOT_READ,
+		CONDITION_RESTART_NEEDED
+	};
+
+	for (size_t i = 0; i < NELEM(kinds); i++)
+		if (is_kind(x, kinds[i]))
+			return true;
+	return false;
+}
+
+void
+conditions_not_in_effect(struct ctl *c, struct strs *lines)
+{
+	add_lines(c, CONDITIONS_NODE_PATH, is_not_in_effect, lines);
 }
 
 bool

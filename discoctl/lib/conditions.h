@@ -18,6 +18,8 @@ int conditions_decode(const struct answer *, struct condition_report *);
  * servers.  It adds nothing if the agent does not provide them to this caller.
  */
 void conditions_brief(struct ctl *, struct strs *lines);
+/* The same for this node's definitions and edits that have no effect. */
+void conditions_not_in_effect(struct ctl *, struct strs *lines);
 bool conditions_have(const struct condition_report *, enum condition_kind);
 /* Returns true if a request to the servers could wait for a long time. */
 bool conditions_show_outage(const struct condition_report *);

@@ -1,6 +1,6 @@
 /*
- * Describes the health checks that exclude an instance or a node.  Pure: see
- * diagnose.h.
+ * Describes the health checks of an instance or a node that do not pass.  Pure:
+ * see diagnose.h.
  */
 #include <string.h>
 #include <strings.h>
@@ -13,6 +13,7 @@
 #include "discoctl/why/diagnose.h"
 
 #define OUTPUT_MAX	200	/* bytes of a check's first line */
+#define CHECKS_MAX	8	/* that are described for one instance */
 
 /* What this agent knows of its own check; another's is NULL. */
 static const struct json *
@@ -80,7 +81,8 @@ put_maintenance(struct wbuf *b, const struct why_facts *f,
 	const char		*node = text_of(check, "Node");
 	const struct json	*run = run_of(f, check);
 
-	wb_printf(b, "%s is in maintenance: %s", service == NULL ? node : "it",
+	wb_printf(b, "%s is in maintenance: %s", service == NULL ? node :
+	    f->name->kind == WHY_NODE ? service : "it",
 	    str_or(text_of(check, "Notes"), "no reason given"));
 	if (run != NULL && put_end(b, f, run))
 		return;
@@ -133,42 +135,57 @@ put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
 		wb_str(b, " (no output)");
 }
 
-/* What explains the others comes first: a dead node's checks say nothing. */
-static int
-weight(const struct json *check)
+/* A check that explains others ranks above them. */
+enum rank {
+	RANK_NONE, RANK_WARNING, RANK_CRITICAL, RANK_SERVICE_MAINTENANCE,
+	RANK_NODE_MAINTENANCE, RANK_NODE_FAILED
+};
+
+static enum rank
+rank_of(const struct json *check, enum why_checks which)
 {
 	const char	*id = text_of(check, "CheckID");
+	const char	*status = text_of(check, "Status");
+	const bool	 of_node = *text_of(check, "ServiceID") == '\0';
 
-	return strcmp(id, SERF_HEALTH) == 0 ? 4 :
-	    strcmp(id, NODE_MAINTENANCE) == 0 ? 3 :
-	    strncmp(id, SERVICE_MAINTENANCE, strlen(SERVICE_MAINTENANCE)) == 0 ?
-	    2 : 1;
+	if (strcmp(status, HEALTH_PASSING) == 0 ||
+	    which == (of_node ? WHY_SERVICE_CHECKS : WHY_NODE_CHECKS))
+		return RANK_NONE;
+	if (strcmp(status, HEALTH_CRITICAL) != 0)
+		return RANK_WARNING;
+	if (strcmp(id, SERF_HEALTH) == 0)
+		return RANK_NODE_FAILED;
+	if (strcmp(id, NODE_MAINTENANCE) == 0)
+		return RANK_NODE_MAINTENANCE;
+	return strstr(id, SERVICE_MAINTENANCE) == id ?
+	    RANK_SERVICE_MAINTENANCE : RANK_CRITICAL;
 }
 
 size_t
-why_failing(const struct why_facts *f, const struct json *checks, bool of_node,
-    char **why)
+why_failing(const struct why_facts *f, const struct json *checks,
+    enum why_checks which, char **why)
 {
-	const struct json	*c, *worst = NULL;
+	const struct json	*c;
 	struct wbuf		 b;
-	size_t			 n = 0;
+	size_t			 n = 0, excluding = 0;
 
-	for (c = first(checks); c != NULL; c = c->next) {
-		if (of_node && *text_of(c, "ServiceID") != '\0')
-			continue;
-		if (strcmp(text_of(c, "Status"), HEALTH_CRITICAL) != 0 &&
-		    (!f->only_passing ||
-		    strcmp(text_of(c, "Status"), HEALTH_PASSING) == 0))
-			continue;
-		n++;
-		if (worst == NULL || weight(c) > weight(worst))
-			worst = c;
-	}
 	wb_init(&b, 0);
-	if (worst != NULL)
-		put_check(&b, f, worst);
-	if (n > 1 && weight(worst) < 4)
-		wb_printf(&b, " (and %zu more)", n - 1);
+	for (enum rank rank = RANK_NODE_FAILED; rank > RANK_NONE; rank--) {
+		for (c = first(checks); c != NULL; c = c->next) {
+			if (rank_of(c, which) != rank)
+				continue;
+			excluding += rank > RANK_WARNING || f->only_passing;
+			if (++n > CHECKS_MAX)
+				continue;
+			wb_str(&b, n > 1 ? "; also, " : "");
+			put_check(&b, f, c);
+		}
+		/* The other results of a failed node are out of date. */
+		if (rank == RANK_NODE_FAILED && n > 0)
+			break;
+	}
+	if (n > CHECKS_MAX)
+		wb_printf(&b, " (and %zu more)", n - CHECKS_MAX);
 	*why = wb_detach_str(&b);
-	return n;
+	return excluding;
 }

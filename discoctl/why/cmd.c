@@ -469,7 +469,7 @@ try_lookup(const struct asking *a, struct why *w)
 		xasprintf(&w->verdict, "%s does not resolve for programs on "
 		    "this host", a->f.asked);
 		w->status = WHY_NOT_ANSWERED;
-		strs_add(&w->hints, fault);
+		why_lead(w, fault);
 		free(fault);
 	}
 	free(name);
@@ -482,7 +482,7 @@ try_dns(const struct asking *a, struct why *w)
 	char			*fault = host_dns_fault(self);
 
 	if (fault != NULL)
-		strs_add(&w->hints, fault);
+		why_lead(w, fault);
 	else if ((fault = host_resolver_fault(self)) != NULL)
 		strs_add(&w->hints, "Programs on this host must query the "
 		    "agent directly, because the host's resolver does not use "
@@ -496,13 +496,19 @@ try_dns(const struct asking *a, struct why *w)
 static void
 try_instances(struct asking *a, struct why *w)
 {
-	struct strs	failures = { 0 };
+	struct strs	 failures = { 0 };
+	char		*verdict = w->verdict;
 
 	attempt_instances(w, &failures);
 	if (failures.n > 0 && !has_rows(ask(a, PROXIES, "/v1/catalog/connect/",
-	    a->name.name, false)))
+	    a->name.name, false))) {
+		xasprintf(&w->verdict, "%s, but %zu TCP connection%s from this "
+		    "host failed", verdict, failures.n,
+		    failures.n == 1 ? "" : "s");
+		free(verdict);
 		for (size_t i = 0; i < failures.n; i++)
-			strs_add(&w->hints, failures.item[i]);
+			why_lead(w, failures.item[i]);
+	}
 	strs_clear(&failures);
 }
 
@@ -524,7 +530,7 @@ add_refusals(const struct asking *a, struct why *w)
 {
 	char *hint;
 
-	if (traces_refusals(a->ctl, &a->name, w) || !w->unknown || !a->f.acls)
+	if (traces_refusals(a->ctl, &a->f, w) || !w->unknown || !a->f.acls)
 		return;
 	xasprintf(&hint, "%s shows you no refused registration of it. If "
 	    "another host provides it, run this command there.", a->f.node);
@@ -546,6 +552,10 @@ diagnose(struct asking *a, const char *name, struct why *w)
 		else
 			why_judge(&a->f, w);
 		if (!w->unsettled || waited == SETTLE_S) {
+			/* Healthy instances do not explain a failure. */
+			if (w->status != WHY_ANSWERED && w->n > 0 &&
+			    w->item[w->n - 1].answered)
+				w->leading = w->hints.n;
 			try_from_here(a, w);
 			add_refusals(a, w);
 			return 0;
@@ -599,11 +609,9 @@ put_line(struct wbuf *b, const char *fmt, ...)
 }
 
 static void
-put_hints(struct wbuf *b, const struct why *w)
+put_hints(struct wbuf *b, const struct why *w, size_t from, size_t to)
 {
-	size_t	n;
-
-	for (n = 0; n < w->hints.n; n++)
+	for (size_t n = from; n < to; n++)
 		put_line(b, "  %s", w->hints.item[n]);
 }
 
@@ -622,15 +630,15 @@ static void
 put_words(struct wbuf *b, const struct why *w)
 {
 	const struct why_item	*i;
-	size_t			 n, shown = 0;
+	size_t			 n, leading, shown = 0;
 
 	put_line(b, "%s", w->verdict);
 	/* Without servers the instances are old news, and explain nothing. */
-	if (w->status == WHY_NOT_KNOWN)
-		put_hints(b, w);
+	leading = w->status == WHY_NOT_KNOWN ? w->hints.n : w->leading;
+	put_hints(b, w, 0, leading);
 	for (n = 0; n < w->n; n++) {
 		i = &w->item[n];
-		if (i->answered && shown++ >= SHOWN_MAX)
+		if (i->answered && *i->why == '\0' && shown++ >= SHOWN_MAX)
 			continue;
 		put_line(b, "  %s on %s (%s) %s%s%s", i->id, i->node,
 		    i->address, i->answered ? "is included" : "is excluded",
@@ -639,8 +647,7 @@ put_words(struct wbuf *b, const struct why *w)
 	if (shown > SHOWN_MAX)
 		wb_printf(b, "  %zu more instances are included.\n", shown -
 		    SHOWN_MAX);
-	if (w->status != WHY_NOT_KNOWN)
-		put_hints(b, w);
+	put_hints(b, w, leading, w->hints.n);
 }
 
 static void
@@ -724,6 +731,8 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 		traces_history(c, &a.name, &past);
 	if (status != WHY_ANSWERED)
 		conditions_brief(c, &problems);
+	else if (destination == NULL && why_is_local(&a.f))
+		conditions_not_in_effect(c, &problems);
 	wb_init(&b, 0);
 	for (size_t i = 0; i < w.hints.n; i++)
 		installation_translate(&w.hints.item[i]);

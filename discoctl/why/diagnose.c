@@ -60,6 +60,18 @@ hint(struct why *w, const char *fmt, ...)
 	free(text);
 }
 
+void
+why_lead(struct why *w, const char *text)
+{
+	char	**at, *copy;
+
+	strs_add(&w->hints, text);
+	copy = w->hints.item[w->hints.n - 1];
+	at = &w->hints.item[w->leading++];
+	memmove(at + 1, at, (w->hints.n - w->leading) * sizeof(*at));
+	*at = copy;
+}
+
 static size_t
 count(const struct json *list)
 {
@@ -103,6 +115,16 @@ why_row(const struct json *list, const char *key, const char *value)
 		if (strcasecmp(text_of(j, key), value) == 0)
 			return j;
 	return NULL;
+}
+
+bool
+why_is_local(const struct why_facts *f)
+{
+	if (f->name->datacenter != NULL || f->name->kind == WHY_KEY)
+		return false;
+	if (f->name->kind == WHY_NODE)
+		return strcasecmp(f->name->name, str_or(f->node, "")) == 0;
+	return why_row(f->services, "Service", f->name->name) != NULL;
 }
 
 /* ---- access control ---- */
@@ -440,8 +462,8 @@ add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 		    f->name->port);
 		i->answered = false;
 	} else
-		i->answered = why_failing(f, json_get(row, "Checks"), false,
-		    &i->why) == 0;
+		i->answered = why_failing(f, json_get(row, "Checks"),
+		    WHY_ALL_CHECKS, &i->why) == 0;
 }
 
 static int
@@ -452,6 +474,8 @@ item_cmp(const void *a, const void *b)
 
 	if (x->answered != y->answered)
 		return x->answered ? 1 : -1;
+	if (str_empty(x->why) != str_empty(y->why))
+		return str_empty(x->why) ? 1 : -1;
 	n = strcmp(x->node, y->node);
 	return n != 0 ? n : strcmp(x->id, y->id);
 }
@@ -504,22 +528,48 @@ judge_untold(const struct why_facts *f, struct why *w)
 	    "the log on %s.", f->node);
 }
 
-/* They have it, but not as it is now. */
-static void
+/* The node and its own checks also concern each service on it. */
+static bool
+concerns(const struct why_facts *f, const struct json *unsynced)
+{
+	const char	*service = text_of(unsynced, "Service");
+
+	if (f->name->kind == WHY_NODE || *service == '\0')
+		return why_is_local(f);
+	return strcasecmp(service, f->name->name) == 0;
+}
+
+/* Lists the changes that the servers rejected.  Returns true if there is one. */
+static bool
 hint_untold(const struct why_facts *f, struct why *w)
 {
-	const struct json	*u;
+	const struct json	*u, *ending;
+	size_t			 n = 0;
+	char			*text;
 
 	if (f->name->datacenter != NULL || f->main.status != 200)
-		return;
-	u = why_row(f->untold, "Service", f->name->name);
-	if (u != NULL)
-		hint(w, "The servers rejected %s %s \"%s\" on %s: %s",
-		    json_get(u, "Ending") != NULL &&
-		    json_get(u, "Ending")->truth ? "the deregistration of" :
+		return false;
+	for (u = first(f->untold); u != NULL; u = u->next) {
+		if (!concerns(f, u) || ++n > LISTED_MAX)
+			continue;
+		ending = json_get(u, "Ending");
+		xasprintf(&text, "The servers rejected %s %s \"%s\" on %s: %s",
+		    ending != NULL && ending->truth ? "the deregistration of" :
 		    "the latest change to", text_of(u, "Kind"),
 		    text_of(u, "ID"), f->node, text_of(u, "Why"));
-	hint_if_token_rejected(f, w, u);
+		/* An excluded instance decides more than this does. */
+		if (w->n > 0 && !w->item[0].answered)
+			strs_add(&w->hints, text);
+		else
+			why_lead(w, text);
+		free(text);
+	}
+	if (n > LISTED_MAX)
+		hint(w, "The servers rejected %zu more.", n - LISTED_MAX);
+	if (f->name->kind != WHY_NODE)
+		hint_if_token_rejected(f, w,
+		    why_row(f->untold, "Service", f->name->name));
+	return n > 0;
 }
 
 static void
@@ -654,7 +704,7 @@ judge_service(const struct why_facts *f, struct why *w)
 	}
 	if (count(f->main.json) > 0) {
 		judge_instances(f, w, f->main.json);
-		hint_untold(f, w);
+		(void)hint_untold(f, w);
 	} else if (f->name->datacenter == NULL &&
 	    why_row(f->services, "Service", f->name->name) != NULL &&
 	    (f->may_read != PERMISSION_DENIED ||
@@ -681,11 +731,23 @@ report_no_address(const struct why_facts *f, struct why *w)
 }
 
 static void
+hint_service_checks(const struct why_facts *f, struct why *w)
+{
+	char	*text;
+
+	(void)why_failing(f, f->main.json, WHY_SERVICE_CHECKS, &text);
+	if (*text != '\0')
+		hint(w, "Among its services, %s", text);
+	free(text);
+}
+
+static void
 judge_node(const struct why_facts *f, struct why *w)
 {
 	const struct json	*m = why_row(f->members, "Name",
 				    f->name->name);
 	char			*why;
+	bool			 rejected;
 
 	if (judge_answer(f, w, "node"))
 		return;
@@ -705,8 +767,10 @@ judge_node(const struct why_facts *f, struct why *w)
 		report_no_address(f, w);
 		return;
 	}
+	rejected = hint_untold(f, w);
+	hint_service_checks(f, w);
 	(void)why_hint_not_run(f, w, f->node_row, f->main.json);
-	if (why_failing(f, f->main.json, true, &why) > 0) {
+	if (why_failing(f, f->main.json, WHY_NODE_CHECKS, &why) > 0) {
 		verdict(w, WHY_NOT_ANSWERED,
 		    "%s: all services on this node are excluded: %s", f->asked,
 		    why);
@@ -720,7 +784,11 @@ judge_node(const struct why_facts *f, struct why *w)
 		    "set, needs node:read on this node",
 		    f->asked, str_or(f->node, "this agent"));
 		hint_enable_dns(w);
-	} else
+	} else if (*why != '\0' || rejected)
+		verdict(w, WHY_ANSWERED, "%s resolves to %s, but %s", f->asked,
+		    text_of(f->node_row, "Address"),
+		    str_or(why, "not all of its registrations are in effect"));
+	else
 		verdict(w, WHY_ANSWERED,
 		    "%s resolves to %s, and the node is healthy", f->asked,
 		    text_of(f->node_row, "Address"));

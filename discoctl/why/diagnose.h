@@ -105,7 +105,13 @@ struct why {
 	struct why_item	*item;		/* those left out come first */
 	size_t		 n;
 	struct strs	 hints;		/* what to do, names that are near */
+	size_t		 leading;	/* hints that precede the instances */
 };
+
+/* Adds a copy of a hint that matters more than the list of instances. */
+void why_lead(struct why *, const char *hint);
+/* Is it this agent's node, or a service that this agent has? */
+bool why_is_local(const struct why_facts *);
 
 /* By the kind of its name, which is known by now. */
 void why_judge(const struct why_facts *, struct why *);
@@ -127,12 +133,14 @@ first(const struct json *list)
 
 /* ---- checks.c ---- */
 
+enum why_checks { WHY_ALL_CHECKS, WHY_NODE_CHECKS, WHY_SERVICE_CHECKS };
+
 /*
- * Returns the number of checks that keep a name out of DNS, and describes the
- * worst in *why, which the caller frees.  of_node skips the checks of services.
+ * Returns the number of checks that keep a name out of DNS.  *why describes all
+ * that do not pass, worst first, and the caller frees it.
  */
 size_t why_failing(const struct why_facts *, const struct json *checks,
-    bool of_node, char **why);
+    enum why_checks, char **why);
 /* Appends " since DATE TIME" for a time in the format of RFC 3339. */
 void why_put_since(struct wbuf *, const char *at);
 

@@ -16,10 +16,14 @@
 
 /* An ID can be matched to a service only if it is the service's default ID. */
 static bool
-is_about(const struct refused_write *w, const struct why_name *name)
+is_about(const struct refused_write *w, const struct why_facts *f)
 {
-	const char *id = str_or(w->name, "");
+	const struct why_name	*name = f->name;
+	const char		*id = str_or(w->name, "");
 
+	/* The list does not say which service a refused check was for. */
+	if (str_equal(w->path, "/v1/agent/check/register") && why_is_local(f))
+		return true;
 	if (str_equal(w->resource, "key"))
 		return (name->kind == WHY_KEY || name->kind == WHY_ANY) &&
 		    strcmp(id, name->name) == 0;
@@ -37,7 +41,7 @@ add_hint(struct why *w, char *text)
 }
 
 bool
-traces_refusals(struct ctl *c, const struct why_name *name, struct why *w)
+traces_refusals(struct ctl *c, const struct why_facts *f, struct why *w)
 {
 	struct refused_list	list;
 	size_t			n = 0;
@@ -45,7 +49,7 @@ traces_refusals(struct ctl *c, const struct why_name *name, struct why *w)
 
 	refused_fetch(c, &list);
 	for (size_t i = 0; i < list.writes.n && n < LINES_MAX; i++)
-		if (is_about(&list.writes.item[i], name)) {
+		if (is_about(&list.writes.item[i], f)) {
 			add_hint(w, refused_text(&list.writes.item[i]));
 			needs_token |= refused_needs_token(&list.writes.item[i]);
 			n++;
@@ -53,7 +57,7 @@ traces_refusals(struct ctl *c, const struct why_name *name, struct why *w)
 	if (needs_token)
 		add_hint(w, condition_text("Run \"discoctl acl service-token "
 		    "{}\" on a server, and give the program that token.",
-		    name->name, NULL));
+		    f->name->name, NULL));
 	schema_clear(&refused_list_schema, &list);
 	return n > 0;
 }

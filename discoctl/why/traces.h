@@ -9,7 +9,7 @@
 #include "discoctl/why/diagnose.h"
 
 /* Adds hints for the refused writes.  Returns true if there are any. */
-bool traces_refusals(struct ctl *, const struct why_name *, struct why *);
+bool traces_refusals(struct ctl *, const struct why_facts *, struct why *);
 /* Adds the last lines of the name's history. */
 void traces_history(struct ctl *, const struct why_name *, struct strs *lines);
 
