@@ -20,11 +20,14 @@ let turn = new AbortController();	/* aborted when that or the token changes */
 /* The agent that answers; "" where the token may not see that.  judged: there is
  * access control, and lists have only what the token may read.  open: the agent
  * has reported that ACLs are disabled.  An "identified" event follows each change. */
-export const here = { node: "", datacenter: "", judged: false, open: false };
+export const here = { node: "", datacenter: "", domain: "", judged: false, open: false };
 let tellKnown;
 export const known = new Promise(done => { tellKnown = done; });
 
-export function meet(config, judged) {
+export function meet(self, judged) {
+	const config = self?.Config;
+
+	here.domain = self?.DebugConfig?.DNSDomain?.replace(/\.$/, "") || here.domain;
 	here.judged = judged;
 	here.open = !judged && config !== undefined;
 	here.node = config?.NodeName || "";

@@ -12,6 +12,7 @@ const MANUAL = "/usr/share/doc/disco/";
 
 /**
  * @typedef {object} Condition
+ * @property {string} Kind
  * @property {"critical" | "warning" | "notice"} Severity
  * @property {string} Node
  * @property {string} Subject
@@ -37,28 +38,54 @@ function card(c) {
 			["Manual", page.split(/(?=[/#])/).map(part => [el("wbr"), part])]]));
 }
 
-/** @param {Report} report @returns {import("./widgets.js").Content} */
-function show({ Conditions, NotChecked }) {
+/**
+ * @param {Report} report
+ * @param {Condition[]} others Those of its conditions that the page does not show elsewhere.
+ * @returns {import("./widgets.js").Content}
+ */
+function show({ Conditions, NotChecked }, others) {
+	const none = Conditions.length > 0 ? "No other problems" : "No problems";
 	const skipped = (NotChecked ?? []).map(s => el("p", { class: "hint" }, "Not checked: " + s.Check + ". " + s.Reason));
 	const complete = (NotChecked ?? []).every(s => s.Check === "backups");
 
-	return Conditions.length > 0 ? [el("ul", { class: "cards" }, Conditions.map(card)), skipped] :
-		el("div", { class: "card" }, complete ? "No problems were found with this agent or the servers." :
-			"The check is incomplete. The parts that were checked have no problems.", skipped);
+	return others.length > 0 ? [el("ul", { class: "cards" }, others.map(card)), skipped] :
+		el("div", { class: "card" }, complete ? none + " were found with this agent or the servers." :
+			"The check is incomplete. The parts that were checked have " + none.toLowerCase() + ".", skipped);
 }
 
-/** @param {import("./widgets.js").View} v @param {HTMLElement} section */
-export function showConditions(v, section) {
+/**
+ * @param {import("./widgets.js").View} v
+ * @param {HTMLElement} section
+ * @param {(node: string, check: string) => boolean} isListed Does the page already show this check?
+ * @returns {() => void} Call it when the page shows other checks.
+ */
+export function showConditions(v, section, isListed) {
 	const place = el("div", {}, loading());
+	let last = /** @type {Report | null} */ (null), drawn = -1;
 
+	function draw() {
+		const others = last?.Conditions.filter(c => c.Kind !== "check-failing" || !isHome() || !isListed(c.Node, c.Subject)) ?? [];
+
+		if (last !== null && others.length !== drawn)
+			put(place, show(last, others));
+		drawn = others.length;
+	}
+	/** @param {Report | null} report @param {string} [problem] */
+	function take(report, problem = "This agent has no diagnostics.") {
+		last = report;
+		drawn = -1;
+		if (report === null)
+			put(place, notice("info", problem));
+		draw();
+	}
 	section.append(el("h2", {}, "Diagnostics" + (isHome() ? "" : " of " + (here.datacenter || "this agent's datacenter"))), place);
-	follow(path("disco", "conditions"), (/** @type {Report | null} */ report) =>
-		put(place, report === null ? notice("info", "This agent has no diagnostics.") : show(report)), {
+	follow(path("disco", "conditions"), (/** @type {Report | null} */ report) => take(report), {
 		signal: v.signal,
 		params: { cluster: "", dc: "" },
 		every: POLL_MS,
 		aside: true,
-		failed: (/** @type {Error & { status?: number }} */ error) => put(place, notice("info", error.status === 403 ?
-			"Diagnostics need a token with agent:read." : "Could not load the diagnostics: " + error.message)),
+		failed: (/** @type {Error & { status?: number }} */ error) => take(null, error.status === 403 ?
+			"Diagnostics need a token with agent:read." : "Could not load the diagnostics: " + error.message),
 	});
+	return draw;
 }

@@ -1,7 +1,8 @@
 /*
- * The tags and metadata of a service.  What all instances have in common is shown
- * once, and each instance shows the rest.
+ * The DNS name, tags and metadata of a service.  What all instances have in common
+ * is shown once, and each instance shows the rest.
  */
+import { chosen, here, isHome } from "./api.js";
 import { el } from "./dom.js";
 import { code, facts } from "./widgets.js";
 
@@ -37,7 +38,22 @@ export function ownLabels(instance, common) {
  */
 export const labelList = texts => texts.length === 0 ? null : el("ul", { class: "labels" }, texts.map(t => el("li", {}, code(t))));
 
-/** @param {Labels} common @returns {HTMLElement | null} */
-export function showCommon({ tags, meta }) {
-	return tags.length + meta.length === 0 ? null : facts([["Tags", labelList(tags)], ["Metadata", labelList(meta)]]);
+/**
+ * Returns null for a service whose name does not fit into a host name.
+ * @param {string} service @returns {import("./widgets.js").Content}
+ */
+function dnsName(service) {
+	if (!/^[\w-]{1,63}(\.[\w-]{1,63})*$/.test(service))
+		return null;
+	const name = [service, "service", ...isHome() ? [] : [chosen()], here.domain || "consul"].join(".");
+
+	/* Only a token with agent:read sees the agent's domain. */
+	return [labelList([name]), here.domain ? null : el("p", { class: "hint" }, "This assumes the default domain.")];
+}
+
+/** @param {string} service @param {Labels} common @returns {HTMLElement | null} */
+export function showCommon(service, { tags, meta }) {
+	const shown = facts([["DNS name", dnsName(service)], ["Tags", labelList(tags)], ["Metadata", labelList(meta)]]);
+
+	return shown.hasChildNodes() ? shown : null;
 }

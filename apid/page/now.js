@@ -1,6 +1,6 @@
 /*
- * The first view: what fails, why and since when; the checks behind it with their
- * last output; and the findings of "discoctl doctor".
+ * The first view: what fails, why and since when; the other checks that do not
+ * pass; and the findings of "discoctl doctor".
  */
 import { FAILING } from "./alone.js";
 import { follow, get, here, known, path } from "./api.js";
@@ -15,6 +15,7 @@ const POLL_MS = 3000;
 const FAILED = 4;		/* a member's status */
 const HOUR_MS = 3600000;
 const MINUTE_MS = 60000;
+const SERVERS_MS = 30000;
 const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
 const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
 const FAILING_MAX = 100000;	/* services whose instances are counted */
@@ -77,10 +78,10 @@ function problems(critical, bad, all) {
 		rows.push({ view: "services", name: owner ?? name, order: down ? 0 : 2, status: down ? "critical" : "warning",
 			text: down ? "no healthy " + (what.trim() || "instances") : b === undefined || n === undefined ? what + "failing" :
 				b.InstanceCount + " of " + n + " " + what + "failing",
-			why: cause.Node + ": " + reason(cause), since: latest(causes) });
+			cause, why: cause.Node + ": " + reason(cause), since: latest(causes) });
 	}
 	for (const [name, causes] of nodes)
-		rows.push({ view: "nodes", name, order: 1, status: "critical",
+		rows.push({ view: "nodes", name, order: 1, status: "critical", cause: worst(causes),
 			text: weight(worst(causes)) === 3 ? "failed" : "critical", why: reason(worst(causes)), since: latest(causes) });
 	return rows.sort((a, b) => a.order - b.order || compare(a.name, b.name));
 }
@@ -143,8 +144,9 @@ export async function now(v) {
 	], p => p.view + "/" + p.name, v.signal);
 	const outputs = list(CHECKS, checkKey, v.signal, since);
 	let critical = null, warning = [], bad = null, whole = null, catalog = null, before = null, leader;
+	let listed = new Map(), serverNames = new Map();	/* by a check's key, and by address */
 
-	behind.append(el("h2", {}, "Critical and warning checks"), outputs.element);
+	behind.append(el("h2", {}, "Other checks that do not pass"), outputs.element);
 	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
 	v.main.append(top, wrong, placeholder, tiles, findings, broken, behind, busy, past);
 
@@ -152,14 +154,15 @@ export async function now(v) {
 		const led = leader !== "";
 
 		if (bad !== null && whole !== null && leader !== undefined)
-			put(tiles, totals(bad, whole, catalog, leader?.replace(/:\d+$/, "")));
+			put(tiles, totals(bad, whole, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
 		if (critical === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";
 			return;
 		}
 		const rows = problems(critical, bad, whole), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
-		const checks = [...critical, ...warning], text = led ? headline(rows) : "The cluster has no leader";
+		const causes = new Set(rows.map(p => p.cause)), others = critical.filter(c => !causes.has(c));
+		const checks = [...others, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
 		placeholder.remove();
 		title.textContent = text;
@@ -169,7 +172,10 @@ export async function now(v) {
 		broken.hidden = rows.length === 0;
 		failing.set("Most severe first", rows);
 		behind.hidden = checks.length === 0;
-		outputs.set(critical.length + " critical, " + warning.length + " warning", checks);
+		outputs.set(others.length + " critical, " + warning.length + " warning", checks);
+		listed = new Map([...critical, ...warning].map(c => [checkKey(c), c.Status]));
+		drawFindings();
+		drawPast();
 	}
 
 	/* Whose eyes are these?  Not seeing anything that fails may mean little. */
@@ -179,6 +185,8 @@ export async function now(v) {
 	/* Any server may answer, also when none leads. */
 	const any = { ...v, params: { stale: "" } }, sums = { ...any, every: POLL_MS };
 	const where = path("internal", "ui", "services");
+	const drawFindings = showConditions(v, findings, (Node, CheckID) => listed.has(checkKey({ Node, CheckID })));
+	const drawPast = hour(v, past, draw, r => listed.get(checkKey(r)) === r.To);
 
 	follow(path("health", "state", "critical"), all => {
 		saw(all, critical !== null);
@@ -192,9 +200,11 @@ export async function now(v) {
 		{ ...sums, params: { stale: "", health: "critical", rows: FAILING_MAX } });
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });
-	showConditions(v, findings);
+	follow(path("catalog", "service", "consul"), all => {
+		serverNames = new Map((all ?? []).map(s => [(s.Address.includes(":") ? "[" + s.Address + "]" : s.Address) + ":" + s.ServicePort, s.Node]));
+		draw();
+	}, { signal: v.signal, params: any.params, every: SERVERS_MS, aside: true });
 	writers(v, busy);
-	hour(v, past, draw);
 }
 
 /* A quiet cluster has no such section. */
@@ -225,8 +235,11 @@ function subject(r) {
 		r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""];
 }
 
-/* What happened of late; fn(): since when is known better now. */
-function hour(v, at, fn) {
+/*
+ * Shows the recent changes, and returns a function that draws them again.  It calls
+ * fn() after new ones.  A check's last change has no reason if isListed(change).
+ */
+function hour(v, at, fn, isListed) {
 	const rows = list([
 		{ name: "Time", cell: r => time(r.Time) },
 		{ name: "Subject", cell: subject },
@@ -238,7 +251,13 @@ function hour(v, at, fn) {
 	let all = [];
 
 	function draw() {
-		const late = all.filter(r => Date.parse(r.Time) > Date.now() - HOUR_MS);
+		const seen = new Set();
+		const late = all.filter(r => Date.parse(r.Time) > Date.now() - HOUR_MS).map(r => {
+			const repeats = r.CheckID && !seen.has(checkKey(r)) && isListed(r);
+
+			seen.add(checkKey(r));
+			return repeats ? { ...r, Why: "" } : r;
+		});
 
 		at.hidden = late.length === 0;
 		rows.set(count(late.length, "change") + ", newest first", late);
@@ -250,6 +269,7 @@ function hour(v, at, fn) {
 		draw();
 		fn();
 	});
+	return draw;
 }
 
 /* Without a leader nothing changes any more, whatever else is shown. */

@@ -92,4 +92,4 @@ export function strip(day = null) {
 }
 
 /* With the words below it. */
-export const stripAndWords = day => day === null ? [] : [strip(day), "Last 24 hours: " + words(day)];
+export const stripAndWords = day => day === null ? [] : [strip(day), "Last 24 hours: " + words(day, true)];

@@ -73,7 +73,7 @@ async function identify(onSelf) {
 		return;
 	button.hidden = !on;
 	button.textContent = name;
-	meet(self.data?.Config, on);
+	meet(self.data, on);
 	onSelf();
 }
 

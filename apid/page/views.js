@@ -142,7 +142,10 @@ function service(v, name) {
 		put(day, all.length === 0 ? [] : stripAndWords(dayOfService(name, all.map(i => i.Node.Node),
 			worst(all.flatMap(i => i.Checks)), all.length)));
 	}
-	onIdentified(v, rows.redraw);
+	function drawLabels() {
+		put(labels, all.length === 0 ? [] : showCommon(name, common));
+	}
+	onIdentified(v, () => { rows.redraw(); drawLabels(); });
 	followRuns(v, rows.redraw);
 	followDays(v, () => { rows.redraw(); drawDay(); });
 	showTopology(v, name, mesh, found => {
@@ -156,7 +159,7 @@ function service(v, name) {
 
 		all = now;
 		common = commonLabels(all.map(i => i.Service));
-		put(labels, showCommon(common));
+		drawLabels();
 		put(owner, served.map(s => notice("info", "This is a proxy of ", el("a", { href: hash("services", s) }, s), ".")));
 		rows.set(all);
 		drawDay();

@@ -132,9 +132,13 @@ def live(pid):
               "and since when", b.text()[:300])
     told.told(b.js("return document.title").startswith("1 service is failing"), "as its title does")
     within("the last hour has it, too", lambda: "Changes in the last hour" in b.text() and "passing → " in b.text())
+    within("the failure is described once", lambda: b.text().count("connection refused") == 1)
+    within("the leader is shown by its name", lambda: "Leader\nnode1" in b.text())
     b.go("/ui/#/services/web")
     within("the instance has the check's output", lambda: "connection refused" in b.text())
     within("and the service's day in words", lambda: "failing since" in b.text() and "unknown until" in b.text())
+    told.told("refused" not in b.js("return document.querySelector('.timeline').lastChild.data"), "without the output")
+    within("the service has its DNS name", lambda: "web.service.consul" in b.text())
     for view in "services", "nodes":
         b.go("/ui/#/" + view)
         within("as the strip among %s" % view, lambda: b.js(

@@ -52,6 +52,7 @@ def nothing():
                "No %s are visible" % plural in b.text() and "not entered a token" in b.text())
     b.js("document.querySelector('.empty button').click()")
     within("an empty list offers to enter a token", asks)
+    told.told("acl token create" in b.js("return document.getElementById('login').innerText"), "and says how to get one")
 
 
 def refused():
