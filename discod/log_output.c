@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <syslog.h>
 #include <time.h>
@@ -20,6 +21,7 @@
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/codec/log_json.h"
+#include "common/privsep/condition.h"
 #include "discod/log_output.h"
 #include "discod/log_rotate.h"
 
@@ -30,8 +32,8 @@
 struct log_output {
 	struct writer	*writer;
 	char		*syslog_path;	/* NULL: not syslog */
-	char		*rotated_path;	/* NULL: no rotation */
-	struct log_rotation rotation;
+	char		*path;		/* NULL: not a named file */
+	struct log_rotation rotation;	/* without seconds: none */
 	size_t		 queued;	/* bytes */
 	uint64_t	 unreported;	/* dropped lines */
 	bool		 json;
@@ -40,6 +42,7 @@ struct log_output {
 	/* Only the writer's thread uses these. */
 	int		 fd;		/* -1: syslog is not connected */
 	bool		 stream;	/* syslog has a stream socket */
+	bool		 outdated;	/* The last reopening failed. */
 };
 
 struct line {
@@ -119,15 +122,31 @@ send_syslog(struct log_output *o, const struct line *l)
 	return error;
 }
 
+/* Rotates the file, or replaces a deleted one.  Returns 0 or an errno value. */
+static int
+prepare_file(struct log_output *o, size_t len)
+{
+	struct stat	st;
+	int		error;
+
+	if (o->rotation.seconds > 0)
+		return log_rotate(&o->rotation, o->path, &o->fd, len);
+	if (!o->outdated && (fstat(o->fd, &st) == -1 || st.st_nlink > 0 ||
+	    !S_ISREG(st.st_mode)))
+		return 0;
+	error = log_reopen_file(o->path, &o->fd);
+	o->outdated = error != 0;
+	return error;
+}
+
 static int
 write_line(void *arg)
 {
 	struct line		*l = arg;
 	struct log_output	*o = l->output;
 
-	if (o->rotated_path != NULL)
-		l->rotation_error = log_rotate(&o->rotation, o->rotated_path,
-		    &o->fd, l->len);
+	if (o->path != NULL)
+		l->rotation_error = prepare_file(o, l->len);
 	if (o->syslog_path == NULL)
 		return fd_write_all(o->fd, l->text, l->len) == 0 ? 0 : errno;
 	/* The first attempt fails if the syslog daemon has been restarted. */
@@ -140,11 +159,24 @@ static int
 reopen_file(void *arg)
 {
 	const struct reopening	*r = arg;
+	int			 error;
 
-	return log_reopen_file(r->path, &r->output->fd);
+	error = log_reopen_file(r->path, &r->output->fd);
+	r->output->outdated = error != 0;
+	return error;
 }
 
 /* ---- the loop ---- */
+
+void
+log_note_open(const char *path, int error)
+{
+	if (error != 0)
+		condition_fail(CONDITION_LOG_FAILING, path, "Opening or "
+		    "rotating it failed with: %s", writer_strerror(error));
+	else
+		condition_clear(CONDITION_LOG_FAILING, path);
+}
 
 /* Replaces the time and level of a log line with the header of RFC 3164. */
 static void
@@ -214,9 +246,11 @@ on_written(void *arg, int error)
 
 	o->queued -= l->len;
 	if (l->rotation_error != 0 && !o->rotation_failed)
-		log_warnx("log: cannot rotate %s: %s", o->rotated_path,
+		log_warnx("log: cannot rotate %s: %s", o->path,
 		    strerror(l->rotation_error));
 	o->rotation_failed = l->rotation_error != 0;
+	if (o->path != NULL)
+		log_note_open(o->path, l->rotation_error);
 	if (error != 0) {
 		drop_line(l);
 		return;
@@ -321,10 +355,10 @@ log_output_use_json(struct log_output *o)
 }
 
 void
-log_output_rotate(struct log_output *o, const char *path,
+log_output_set_path(struct log_output *o, const char *path,
     const struct log_rotation *rotation)
 {
-	o->rotated_path = xstrdup(path);
+	o->path = xstrdup(path);
 	o->rotation = *rotation;
 }
 
@@ -336,6 +370,6 @@ log_output_free(struct log_output *o)
 	if (o->fd != -1 && o->fd != STDERR_FILENO)
 		close(o->fd);
 	free(o->syslog_path);
-	free(o->rotated_path);
+	free(o->path);
 	free(o);
 }

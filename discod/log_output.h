@@ -23,8 +23,11 @@ struct log_output *log_output_file(struct writer *, int fd);
 struct log_output *log_output_syslog(struct writer *, const char *path);
 /* Makes the output write each line as a JSON object. */
 void log_output_use_json(struct log_output *);
-/* Makes a file output rotate its file.  Call it before the first line. */
-void log_output_rotate(struct log_output *, const char *path,
+/*
+ * Makes a file output replace its file if that is deleted, and rotate it if the
+ * rotation has a period.  Call it before the first line.
+ */
+void log_output_set_path(struct log_output *, const char *path,
     const struct log_rotation *);
 /* The writer must have finished the output's lines.  NULL is allowed. */
 void log_output_free(struct log_output *);
@@ -43,6 +46,9 @@ void log_output_put(struct log_output *, enum log_level, const char *line,
  */
 int log_output_reopen(struct log_output *, const char *path, writer_done_fn *,
     void *arg);
+
+/* Sets the condition log-failing for an errno value, and clears it for 0. */
+void log_note_open(const char *path, int error);
 
 /*
  * These can block, so they are for start-up and for a writer's thread.  The

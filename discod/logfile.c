@@ -28,6 +28,7 @@
 #include "common/base/util.h"
 #include "common/net/writer.h"
 #include "common/privsep/agent_log.h"
+#include "common/privsep/condition.h"
 #include "discod/log_monitor.h"
 #include "discod/log_output.h"
 #include "discod/logfile.h"
@@ -286,8 +287,8 @@ file_start(struct parent *p, struct log_file *f, int fd)
 	f->output = log_output_file(p->logs->file_writer, fd);
 	if (p->cfg.log_json)
 		log_output_use_json(f->output);
-	if (f->path != NULL && p->cfg.log_rotation.seconds > 0)
-		log_output_rotate(f->output, f->path, &p->cfg.log_rotation);
+	if (f->path != NULL)
+		log_output_set_path(f->output, f->path, &p->cfg.log_rotation);
 }
 
 static void
@@ -335,7 +336,7 @@ open_consul_outputs(struct parent *p)
 {
 	struct logs	*l = p->logs;
 	const char	*path = p->cfg.log_all;
-	int		 fd;
+	int		 fd, error;
 
 	l->stdout_writer = writer_new(p->ev, WRITER_BYTES);
 	writer_not_disk(l->stdout_writer);
@@ -345,7 +346,11 @@ open_consul_outputs(struct parent *p)
 	if (path == NULL || is_stdout(path))
 		return;
 	if ((fd = log_open_file(path, O_NONBLOCK)) == -1) {
+		error = errno;
 		log_warn("log_file: cannot open %s", path);
+		log_note_open(path, error);
+		condition_advise(CONDITION_LOG_FAILING, path, "Correct the "
+		    "error, and run: systemctl restart disco", NULL, NULL);
 		return;
 	}
 	l->all.path = xstrdup(path);
@@ -508,6 +513,7 @@ on_reopened(void *arg, int error)
 {
 	struct log_file	*f = arg;
 
+	log_note_open(f->path, error);
 	if (error != 0) {
 		log_warnx("still writing to the old log file: cannot reopen "
 		    "%s: %s", f->path, writer_strerror(error));
@@ -566,6 +572,7 @@ on_history_opened(void *arg, int error)
 		log_warnx("history_log: cannot open %s (will retry): %s",
 		    h->path, strerror(error));
 	p->logs->history_lost = error != 0;
+	log_note_open(h->path, error);
 	free(h);
 }
 

@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "dnsd/keep.h"
 #include "dnsd/keep_file.h"
 
@@ -73,8 +74,12 @@ on_written(void *arg, int error)
 		log_warnx("dns: cannot save the cache to %s: %s", k->path,
 		    writer_strerror(error));
 	k->warned = error != 0;
-	if (error != 0)
+	if (error != 0) {
 		k->room = 0;
+		condition_fail(CONDITION_SAVE_FAILING, "dns", "Writing the DNS "
+		    "cache failed with: %s", writer_strerror(error));
+	} else
+		condition_clear(CONDITION_SAVE_FAILING, "dns");
 	/* A removal also works on a full disk. */
 	if (error != 0 && k->purging) {
 		remove_file(k);

@@ -30,6 +30,7 @@
 #include "common/types/errors.h"
 #include "execd/input.h"
 #include "execd/spawn.h"
+#include "execd/watch_health.h"
 #include "execd/watches.h"
 
 #define OLD_MS		60000	/* after this, the delay is short again */
@@ -46,6 +47,8 @@ struct watch_run {
 	struct watches		*all;
 	enum watch_state	 state;
 	char			*plan, *title;
+	char			*url;		/* of its webhook, or NULL */
+	struct watch_health	*health;	/* from start() to end() */
 	bool			 wanted;
 	bool			 hinted;	/* The log has named the key. */
 	pid_t			 pid;
@@ -79,6 +82,8 @@ static void
 flush_line(struct watch_run *w)
 {
 	w->line[w->len] = '\0';
+	if (watch_health_line(w->health, w->line))
+		w->len = 0;
 	if (err_is_watch_failure(w->line))
 		log_warnx("watch %s: failed" LOG_OUTPUT "%s", w->title,
 		    w->line);
@@ -157,6 +162,8 @@ watch_run_free(struct watch_run *w)
 	explicit_bzero(w->plan, strlen(w->plan));
 	free(w->plan);
 	free(w->title);
+	free(w->url);
+	watch_health_free(w->health);
 	free(w);
 }
 
@@ -176,6 +183,7 @@ later(struct watch_run *w)
 {
 	uint64_t	ms;
 
+	watch_health_down(w->health);
 	ms = query_backoff_ms(&pace, ++w->failures, &w->all->rng);
 	w->state = WS_WAITING;
 	ev_timer_set(w->timer, ms);
@@ -208,6 +216,8 @@ start(struct watch_run *w)
 			    .unconfined = w->all->unconfined };
 	char		 err[512] = "";
 
+	if (w->health == NULL)
+		w->health = watch_health_new(w->title, w->url);
 	input_free(w->input);
 	w->input = input_new(w->all->ev, w->plan, strlen(w->plan),
 	    w->all->agent_fd, &s.in);
@@ -271,6 +281,8 @@ end(struct watch_run *w)
 		return;
 	}
 	w->state = WS_ENDING;
+	watch_health_free(w->health);
+	w->health = NULL;
 	signal_watch(w, SIGTERM);
 	ev_timer_set(w->timer, KILL_MS);
 }
@@ -278,7 +290,7 @@ end(struct watch_run *w)
 /* ---- the configuration ---- */
 
 static char *
-title_of(const char *plan)
+title_of(const char *plan, char **url)
 {
 	struct json	*j;
 	struct watch	 w;
@@ -287,6 +299,7 @@ title_of(const char *plan)
 	if ((j = json_parse(plan, strlen(plan), err, sizeof(err))) != NULL &&
 	    watch_read(j, true, &w, err, sizeof(err)) == 0) {
 		title = watch_title(&w);
+		*url = xstrdup(w.http.path);
 		watch_clear(&w);
 	}
 	json_free(j);
@@ -300,7 +313,7 @@ add(struct watches *ws, const char *plan)
 
 	w->all = ws;
 	w->plan = xstrdup(plan);
-	w->title = title_of(plan);
+	w->title = title_of(plan, &w->url);
 	w->fd = -1;
 	w->wanted = true;
 	w->timer = ev_timer_new(ws->ev, on_timer, w);

@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
+#include "common/privsep/condition.h"
 #include "gossipd/gossipd.h"
 
 #define SNAPSHOT_MAX	(64u << 20)	/* before pool_scale() */
@@ -270,8 +271,14 @@ on_snapshot_written(void *arg, int error)
 {
 	struct pool	*p = arg;
 
-	if (error == 0 || p->snapshot_torn)
+	if (p->snapshot_torn)
 		return;
+	if (error == 0) {
+		condition_clear(CONDITION_SAVE_FAILING, "serf");
+		return;
+	}
+	condition_fail(CONDITION_SAVE_FAILING, "serf", "Writing %s failed "
+	    "with: %s", file_name(p, FILE_SNAPSHOT), writer_strerror(error));
 	p->snapshot_torn = true;
 	log_warnx("%ssnapshot: cannot write %s: %s (retrying within %d s)",
 	    p->prefix, file_name(p, FILE_SNAPSHOT), writer_strerror(error),

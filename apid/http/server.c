@@ -41,6 +41,7 @@
 #include "common/base/util.h"
 #include "common/net/capacity.h"
 #include "common/net/handshakes.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define IDLE_TIMEOUT_S	120	/* of a connection between requests */
@@ -399,9 +400,14 @@ static bool
 refuse_excess(struct request *r)
 {
 	const struct conn	*c = conn_of(r->conn);
+	char			 owner[CLIENT_OWNER_MAX];
 
 	if (c == NULL || c->excess == NULL)
 		return false;
+	condition_fail(CONDITION_CALLER_REFUSED, client_owner(r, NULL, owner),
+	    "The requests got status 429, because their address has more than "
+	    "%llu connections.",
+	    (unsigned long long)r->apid->http.max_conns_per_client);
 	add_header(r, "Connection", "close");
 	if (client_is_near(r) && r->listener->kind != SOCK_SIDECAR_TCP)
 		socket_header(r);

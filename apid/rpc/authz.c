@@ -218,6 +218,7 @@ rights_read_catalog(struct request *r, judged_fn *then, void *arg,
 	add(&q, ACL_SERVICE, MAY_READ, "");
 	for (size_t i = 0; i < q.asked.n; i++)
 		str_set(&q.asked.item[i].access, "read-prefix");
+	add(&q, ACL_ACL, MAY_WRITE, "");
 	ask(r, &q, false, then, arg, free_arg);
 }
 

@@ -31,7 +31,10 @@ void rights_need(struct request *, unsigned right, judged_fn *then, void *arg,
 /* The same for service:write on a service that the path does not name. */
 void rights_write_service(struct request *, const char *name, judged_fn *then,
     void *arg, void (*free_arg)(void *));
-/* Calls then() with two decisions: may it read all nodes, and all services? */
+/*
+ * Calls then() with three decisions: may the caller read all nodes, may it read
+ * all services, and does it have acl:write?
+ */
 void rights_read_catalog(struct request *, judged_fn *then, void *arg,
     void (*free_arg)(void *));
 /* Calls then() with one decision for each question.  It clears the questions. */

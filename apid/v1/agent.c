@@ -114,6 +114,8 @@ is_allowed(const struct acl_authorized *a, size_t i)
 static void
 show_conditions(struct request *r, const struct acl_authorized *a, void *own)
 {
+	if (a != NULL && !is_allowed(a, 2))
+		condition_report_hide_output(own);
 	if (a != NULL)
 		condition_report_hide(own, is_allowed(a, 0), is_allowed(a, 1));
 	if (params_get(&r->params, "cluster") != NULL)

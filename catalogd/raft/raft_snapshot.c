@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 
 /*
  * A snapshot is due after so many entries, or bytes, of log, but not before the
@@ -275,7 +276,12 @@ replica_on_snapshotted(uint64_t index, uint64_t size, void *arg)
 	struct replica *r = arg;
 	uint64_t needed;
 
+	if (index != 0)
+		condition_clear(CONDITION_SAVE_FAILING, "catalog/raft");
 	if (index == 0) {
+		condition_fail(CONDITION_SAVE_FAILING, "catalog/raft",
+		    "The last snapshot was not written, so the Raft log keeps "
+		    "growing.");
 		log_warnx("snapshot: cannot write index %llu; retrying in %d s",
 		    (unsigned long long)r->taking.index,
 		    SNAPSHOT_RETRY_MS / 1000);

@@ -12,6 +12,8 @@
 #include "common/privsep/condition_page.h"
 #include "common/privsep/condition_table.h"
 
+#define FAILURES_SHOWN	3	/* These end the delay of a condition. */
+
 const struct condition_row condition_rows[CONDITION_KINDS] = {
 #define CONDITION(id, name, severity, scope, delay, lasts, ...) \
 	[CONDITION_##id] = { name, __VA_ARGS__, SEVERITY_##severity, \
@@ -26,6 +28,7 @@ struct held {
 	char		*fix;		/* NULL selects the kind's own fix. */
 	int64_t		 since_ns;	/* by the wall clock */
 	uint64_t	 began_ms, set_ms;	/* monotonic */
+	uint64_t	 failures;	/* from condition_fail() */
 	bool		 fresh;		/* set since the last sweep */
 };
 
@@ -58,21 +61,20 @@ drop(struct held **at)
 	free(h);
 }
 
-void
-condition_set(enum condition_kind kind, const char *subject, const char *fmt,
-    ...)
+/* Returns the condition, or NULL if its kind has too many subjects. */
+static struct held * __attribute__((format(printf, 3, 0)))
+hold(enum condition_kind kind, const char *subject, const char *fmt, va_list ap)
 {
 	struct held	**at, *h;
 	char		  evidence[CONDITION_EVIDENCE_MAX];
 	uint64_t	  now = ev_hrtime() / NS_PER_MS;
-	va_list		  ap;
 	size_t		  n = 0;
 
 	subject = str_or(subject, "");
 	for (at = &held[kind]; *at != NULL && !has_subject(*at, subject);
 	    at = &(*at)->next)
 		if (++n == CONDITION_KEPT_MAX)
-			return;
+			return NULL;
 	if ((h = *at) == NULL) {
 		*at = h = xcalloc(1, sizeof(*h));
 		h->subject = xstrndup(subject, CONDITION_SUBJECT_MAX);
@@ -80,12 +82,36 @@ condition_set(enum condition_kind kind, const char *subject, const char *fmt,
 		h->began_ms = now;
 		changed();
 	}
-	va_start(ap, fmt);
 	(void)vsnprintf(evidence, sizeof(evidence), fmt, ap);
-	va_end(ap);
 	str_set(&h->evidence, evidence);
 	h->set_ms = now;
 	h->fresh = true;
+	return h;
+}
+
+void
+condition_set(enum condition_kind kind, const char *subject, const char *fmt,
+    ...)
+{
+	va_list	ap;
+
+	va_start(ap, fmt);
+	(void)hold(kind, subject, fmt, ap);
+	va_end(ap);
+}
+
+void
+condition_fail(enum condition_kind kind, const char *subject, const char *fmt,
+    ...)
+{
+	struct held	*h;
+	va_list		 ap;
+
+	va_start(ap, fmt);
+	h = hold(kind, subject, fmt, ap);
+	va_end(ap);
+	if (h != NULL && ++h->failures == FAILURES_SHOWN)
+		changed();
 }
 
 void
@@ -156,13 +182,18 @@ list_kind(struct condition_report *r, size_t kind, uint64_t now_ms)
 	size_t				 n = 0;
 
 	for (h = held[kind]; h != NULL; h = h->next) {
-		if (now_ms < h->began_ms + (uint64_t)row->delay_s * 1000 ||
+		if ((h->failures < FAILURES_SHOWN &&
+		    now_ms < h->began_ms + (uint64_t)row->delay_s * 1000) ||
 		    ++n > CONDITION_SHOWN_MAX)
 			continue;
 		c = VEC_ADD(&r->conditions);
 		c->kind = xstrdup(row->name);
 		c->subject = xstrdup(h->subject);
-		c->evidence = xstrdup(h->evidence);
+		if (h->failures > 1)
+			xasprintf(&c->evidence, "%llu attempts have failed. %s",
+			    (unsigned long long)h->failures, h->evidence);
+		else
+			c->evidence = xstrdup(h->evidence);
 		c->fix = xstrdup(h->fix);
 		c->since = gotime_of(h->since_ns / NS_PER_S * NS_PER_S);
 	}

@@ -28,6 +28,8 @@ enum condition_kind {
 #define CONDITION_KEPT_MAX	256
 /* It reports the oldest of them, and counts the rest. */
 #define CONDITION_SHOWN_MAX	10
+/* In the evidence about a watch, only administrators see what follows this. */
+#define CONDITION_OUTPUT	" Its last output was: "
 
 /*
  * Sets a condition, or replaces its evidence.  The evidence is one or more
@@ -35,6 +37,13 @@ enum condition_kind {
  * cheap enough for every failed attempt, but only for the loop's thread.
  */
 void condition_set(enum condition_kind, const char *subject, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+/*
+ * Records a failed attempt of background work, and counts it in the evidence.
+ * Call condition_clear() after a success.  The condition is shown from the
+ * third failure in a row, or once no success has followed for its kind's delay.
+ */
+void condition_fail(enum condition_kind, const char *subject, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 /*
  * Replaces the fix of a condition that has just been set, for advice that names
@@ -89,6 +98,8 @@ void condition_report_merge(struct condition_report *,
  */
 void condition_report_hide(struct condition_report *, bool nodes,
     bool services);
+/* Removes the output of watches, for a caller that is no administrator. */
+void condition_report_hide_output(struct condition_report *);
 /*
  * Corrects a report after a server has confirmed that there is a leader.  The
  * findings that say otherwise are then about one node, or out of date.

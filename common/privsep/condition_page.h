@@ -7,6 +7,7 @@
 
 #define PAGE_API \
 	"docs/troubleshooting.md#discoctl-cannot-reach-the-agent"
+#define PAGE_BACKGROUND	"docs/troubleshooting.md#a-watch-or-a-log-file-fails"
 #define PAGE_CONFIG	"docs/troubleshooting.md#run-doctor-first"
 #define PAGE_DAEMON	"docs/troubleshooting.md#a-daemon-restarts-or-hangs"
 #define PAGE_DATA	"docs/troubleshooting.md#the-data-directory-was-deleted"

@@ -140,6 +140,8 @@ names_of(size_t kind)
 	case CONDITION_UNIT_DISABLED:
 	case CONDITION_DNS_DENIES_ALL:
 	case CONDITION_DNS_NOT_ALLOWED:
+	case CONDITION_SAVE_FAILING:
+	case CONDITION_LOG_FAILING:
 	case CONDITION_LOG_DROPPED:
 	case CONDITION_COLLECTOR_UNREACHABLE:
 	case CONDITION_LIMIT_NEAR:
@@ -155,6 +157,30 @@ names_of(size_t kind)
 		/* These are the network and the servers in condition.def. */
 		return kind >= CONDITION_NAME_CONFLICT &&
 		    kind <= CONDITION_TWO_VOTERS ? NAMES_NODES : NAMES_ANYTHING;
+	}
+}
+
+/* Before CONDITION_OUTPUT, the evidence of these names no node or service. */
+static bool
+is_about_watch(const struct condition *c)
+{
+	size_t	kind = kind_of(c);
+
+	return kind >= CONDITION_WATCH_FAILING &&
+	    kind <= CONDITION_HANDLER_SLOW;
+}
+
+void
+condition_report_hide_output(struct condition_report *r)
+{
+	struct condition	*c;
+	char			*output;
+
+	for (size_t i = 0; i < r->conditions.n; i++) {
+		c = &r->conditions.item[i];
+		if (is_about_watch(c) && c->evidence != NULL &&
+		    (output = strstr(c->evidence, CONDITION_OUTPUT)) != NULL)
+			*output = '\0';
 	}
 }
 
@@ -181,6 +207,8 @@ condition_report_hide(struct condition_report *r, bool nodes, bool services)
 		    .subject = str_empty(c->subject) ? NULL : subject,
 		    .evidence = names == NAMES_NODES ? needs_nodes :
 		    needs_all };
+		if (is_about_watch(c))
+			bare.evidence = c->evidence;
 		if (kind_of(c) != CONDITION_KINDS &&
 		    strstr(condition_rows[kind_of(c)].fix, FIRST_WORD) != NULL)
 			bare.fix = repeat;

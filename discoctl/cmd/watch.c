@@ -27,6 +27,7 @@
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
 #include "common/model/watch.h"
+#include "common/model/watch_report.h"
 #include "common/query/query_loop.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/signals.h"
@@ -62,6 +63,16 @@ sleep_ms(unsigned ms)
 
 	while (nanosleep(&t, &t) == -1 && errno == EINTR)
 		continue;
+}
+
+/* Only the agent's own watches have an execd to report to. */
+static void
+report(const struct watcher *w, enum watch_event event, int number)
+{
+	if (w->agent_fd == -1)
+		return;
+	fflush(stderr);
+	(void)dprintf(STDERR_FILENO, WATCH_REPORT_FORMAT, (int)event, number);
 }
 
 /* ---- handlers ---- */
@@ -101,22 +112,27 @@ static int
 run_command(const struct watcher *w, const char *text)
 {
 	char	**argv = handler_argv(&w->watch), *input, number[24];
-	int	 status = -1;
+	int	 status = -1, error;
 
 	snprintf(number, sizeof(number), "%llu", w->index);
 	xasprintf(&input, "%s\n", text);
 	if (setenv("CONSUL_INDEX", number, 1) == 0)
 		status = subprocess_run(&(struct subprocess){ .argv = argv,
 		    .input = input, .what = "Error executing handler" });
-	if (status == -1)
+	if (status == -1) {
+		error = errno;
+		report(w, WATCH_HANDLER_NOT_RUN, error);
 		fprintf(stderr, "Error executing handler: %s\n",
-		    strerror(errno));
-	else if (WIFSIGNALED(status))
+		    strerror(error));
+	} else if (WIFSIGNALED(status)) {
+		report(w, WATCH_HANDLER_KILLED, WTERMSIG(status));
 		fprintf(stderr, "Error executing handler: signal: %s\n",
 		    strsignal(WTERMSIG(status)));
-	else if (status != 0)
+	} else if (status != 0) {
+		report(w, WATCH_HANDLER_EXITED, WEXITSTATUS(status));
 		fprintf(stderr, "Error executing handler: exit status %d\n",
 		    WEXITSTATUS(status));
+	}
 	free(input);
 	free(argv);
 	return status == 0 ? 0 : -1;
@@ -179,7 +195,8 @@ send_http(const struct watcher *w, const char *text)
 	free(index);
 	if (rc == CURLE_OK && status >= 200 && status < 300)
 		return 0;
-	url = url_shown(h->path);
+	/* The path of a webhook is often its secret. */
+	url = w->agent_fd != -1 ? url_origin(h->path) : url_shown(h->path);
 	if (rc != CURLE_OK)
 		fprintf(stderr, "Error calling handler %s: %s\n", url,
 		    why[0] != '\0' ? why : curl_easy_strerror(rc));
@@ -187,14 +204,21 @@ send_http(const struct watcher *w, const char *text)
 		fprintf(stderr, "Error calling handler %s: status %ld\n",
 		    url, status);
 	free(url);
+	report(w, WATCH_WEBHOOK_FAILED, rc == CURLE_OK ? (int)status : 0);
 	return -1;
 }
 
 static int
 tell(const struct watcher *w, const char *text)
 {
-	return w->watch.http.path != NULL ? send_http(w, text) :
+	int	rc;
+
+	report(w, WATCH_HANDLER_BEGAN, 0);
+	rc = w->watch.http.path != NULL ? send_http(w, text) :
 	    run_command(w, text);
+	if (rc == 0)
+		report(w, WATCH_HANDLER_WORKED, 0);
+	return rc;
 }
 
 /* ---- following ---- */
@@ -254,6 +278,7 @@ ask(struct watcher *w, struct answer *ans)
 		what = xstrdup("Error querying Consul agent");
 	/* A key that is not there is an answer. */
 	rc = request_bytes(w->c, "GET", path, NULL, 0, what, ans);
+	report(w, rc == -1 ? WATCH_QUERY_FAILED : WATCH_QUERY_WORKED, 0);
 	free(what);
 	free(path);
 	return rc == -1 ? -1 : 0;

@@ -94,6 +94,22 @@ START_TEST(lapse_and_delay)
 }
 END_TEST
 
+START_TEST(work_is_shown_when_it_keeps_failing)
+{
+	for (int round = 0; round < 2; round++) {
+		condition_fail(CONDITION_WATCH_FAILING, "w", "First.");
+		condition_fail(CONDITION_WATCH_FAILING, "w", "Second.");
+		ck_assert_uint_eq(shown(0), 0);
+		ck_assert_uint_eq(shown(30), 1);
+		condition_fail(CONDITION_WATCH_FAILING, "w", "Third.");
+		ck_assert_uint_eq(shown(0), 1);
+		ck_assert_str_eq(report.conditions.item[0].evidence,
+		    "3 attempts have failed. Third.");
+		condition_clear(CONDITION_WATCH_FAILING, "w");
+	}
+}
+END_TEST
+
 START_TEST(a_flood_is_bounded)
 {
 	char	subject[4 * CONDITION_SUBJECT_MAX];
@@ -232,6 +248,7 @@ main(void)
 	tcase_add_test(tc, set_and_clear);
 	tcase_add_test(tc, polled_ends_with_a_poll_that_does_not_set_it);
 	tcase_add_test(tc, lapse_and_delay);
+	tcase_add_test(tc, work_is_shown_when_it_keeps_failing);
 	tcase_add_test(tc, a_flood_is_bounded);
 	tcase_add_test(tc, a_subject_stays_one_word_of_a_command);
 	tcase_add_test(tc, merged_reports_are_sorted_by_severity_and_cause);

@@ -24,6 +24,7 @@
 #include "common/base/log.h"
 #include "common/codec/json.h"
 #include "common/net/writer.h"
+#include "common/privsep/condition.h"
 
 #define INDEX_TEXT	24	/* in digits, always as many */
 #define AGAIN_MS	1000
@@ -181,10 +182,14 @@ on_written(void *arg, int error)
 	free(t->rows);
 	t->rows = NULL;
 	t->nrows = 0;
-	if (error == 0)
+	if (error == 0) {
 		t->stuck = false;
-	else if (error != NO_OUTPUT && t->srv != NULL) {
+		condition_clear(CONDITION_LOG_FAILING, "history_log");
+	} else if (error != NO_OUTPUT && t->srv != NULL) {
 		/* The reader of a FIFO may just be slow. */
+		if (error != EAGAIN)
+			condition_fail(CONDITION_LOG_FAILING, "history_log",
+			    "Writing it failed with: %s", strerror(error));
 		if (error != EAGAIN && !t->stuck) {
 			log_warnx("history_log: cannot write: %s; will retry",
 			    strerror(error));

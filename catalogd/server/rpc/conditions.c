@@ -55,6 +55,8 @@ server_conditions_read(struct server *srv, const void *req,
 
 	(void)meta;
 	schema_copy(&condition_report_schema, &report, &srv->conditions);
+	if (r->acl != NULL && !acl_allows(r->acl, ACL_ACL, MAY_WRITE, ""))
+		condition_report_hide_output(&report);
 	condition_report_hide(&report, nodes || member,
 	    nodes && reads_all(r->acl, ACL_SERVICE));
 	server_freshness(srv, &now);

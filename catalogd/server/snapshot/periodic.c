@@ -308,7 +308,7 @@ static void
 give_up(struct snap_files *f, const char *what, const char *why)
 {
 	log_errorx("snapshot: cannot save to %s: %s: %s", f->shown, what, why);
-	condition_set(CONDITION_BACKUP_FAILED, "", "cannot save to %s: %s: %s",
+	condition_fail(CONDITION_BACKUP_FAILED, "", "cannot save to %s: %s: %s",
 	    f->shown, what, why);
 	schedule(f, f->interval_ms);
 }
@@ -337,7 +337,7 @@ on_ended(int status, void *arg)
 		}
 	} else {
 		log_errorx("snapshot: %.*s", (int)n, report);
-		condition_set(CONDITION_BACKUP_FAILED, "", "%.*s", (int)n,
+		condition_fail(CONDITION_BACKUP_FAILED, "", "%.*s", (int)n,
 		    report);
 	}
 	schedule(f, f->interval_ms);
