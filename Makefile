@@ -162,13 +162,14 @@ CFLAGS_discoctl = -include discoctl/lib/musl_stdio.h
 # Coordinates are serf's to the digit, also where a processor could round once less.
 $(BUILD)/gossipd/serf/coordinate.o: CFLAGS_gossipd = -ffp-contract=off
 # The page is compressed in apid.  The assembler looks for it in $(BUILD), which it
-# would not do at link time.
+# would not do at link time.  The checksum shows a compiler cache that it has changed.
+embeds	 = -Wa,-I$(BUILD) -fno-lto -DEMBEDDED=$(firstword $(shell cat /dev/null $(1) | cksum))
 $(BUILD)/apid/page/%.gz: apid/page/%
 	@mkdir -p $(@D)
 	$(call say,GZIP,$<)
 	gzip -9nc $< >$@
 $(BUILD)/apid/page.o: $(patsubst %,$(BUILD)/%.gz,$(wildcard apid/page/*))
-$(BUILD)/apid/page.o: CFLAGS_apid = -Wa,-I$(BUILD) -fno-lto
+$(BUILD)/apid/page.o: CFLAGS_apid = $(call embeds,apid/page/*)
 # The files that "discoctl manual" prints.  A tree without them builds too.
 MANUAL	 = $(sort $(wildcard docs/*.md docs/guides/*.md docs/reference/*.md \
 	   man/*.[578] monitoring/*))
@@ -177,7 +178,7 @@ $(BUILD)/discoctl/manual.gz: $(MANUAL)
 	$(call say,GZIP,$@)
 	for f in $(MANUAL); do printf '\f%s\n' "$$(basename $$f .md)"; cat $$f; done | gzip -9n >$@
 $(BUILD)/discoctl/cmd/manual.o: $(BUILD)/discoctl/manual.gz
-$(BUILD)/discoctl/cmd/manual.o: CFLAGS_discoctl += -Wa,-I$(BUILD) -fno-lto
+$(BUILD)/discoctl/cmd/manual.o: CFLAGS_discoctl += $(call embeds,$(MANUAL))
 
 # Their hash is in SETUP, so that processes of different tables do not talk to each other.
 TABLES	 = $(addprefix common/privsep/,imsg.def method.def metric.def proc.h) \
