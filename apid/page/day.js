@@ -5,12 +5,11 @@
  * A service, an instance or a node is as bad as the worst of what belongs to it.
  * What no row tells is unknown, never well.
  */
-import { clock } from "./dom.js";
+import { clock, count } from "./dom.js";
 
 const KEPT = 16;		/* rows that servers keep of one thing */
 const SURE = 2000;		/* a class with fewer has lost none to make room */
 const SHOWN = 5;		/* spans that are put into words */
-const SHOWN_BRIEF = 2;
 
 /* Of several things the worst counts.  0: it is not there, or tells nothing. */
 const WELL = 1, UNKNOWN = 2, WARNING = 3, CRITICAL = 4;
@@ -125,13 +124,23 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	return all;
 }
 
-/* "passing since 03:25; failing from 03:10 to 03:25 (disk full)".  The brief form has no reasons. */
-export function words(day, brief = false) {
-	const first = day[0], last = day.at(-1), shown = brief ? SHOWN_BRIEF : SHOWN;
-	const told = day.filter(s => s.state !== "passing" || s === last).reverse(), more = told.length - shown;
+/* "passing since 03:25; failing from 03:10 to 03:25 (disk full)" */
+export function words(day) {
+	const first = day[0], last = day.at(-1);
+	const told = day.filter(s => s.state !== "passing" || s === last).reverse(), more = told.length - SHOWN;
 
-	return told.slice(0, shown).map(s => (s.state === "critical" ? "failing" : s.state) +
+	return told.slice(0, SHOWN).map(s => (s.state === "critical" ? "failing" : s.state) +
 		(s === last ? s === first ? " throughout" : " since " + clock(s.from) :
 			s === first ? " until " + clock(s.to) : " from " + clock(s.from) + " to " + clock(s.to)) +
-		(s.why && !brief ? " (" + s.why + ")" : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
+		(s.why ? " (" + s.why + ")" : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
+}
+
+/* Returns a short form for a caption, such as "passing since 03:25; 2 earlier problems". */
+export function briefWords(day) {
+	const last = day.at(-1), earlier = day.slice(0, -1);
+	const n = earlier.filter(s => s.state === "critical" || s.state === "warning").length;
+
+	return [(last.state === "critical" ? "failing" : last.state) + (earlier.length === 0 ? " throughout" : " since " + clock(last.from)),
+		n > 0 && count(n, "earlier problem"),
+		earlier[0]?.state === "unknown" && "unknown until " + clock(earlier[0].to)].filter(Boolean).join("; ");
 }

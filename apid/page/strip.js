@@ -3,7 +3,7 @@
  * of a view are made from one answer, the history.
  */
 import { here, known } from "./api.js";
-import { reach, spans, words } from "./day.js";
+import { briefWords, reach, spans, words } from "./day.js";
 import { svg } from "./dom.js";
 import { followHistory } from "./past.js";
 
@@ -92,4 +92,4 @@ export function strip(day = null) {
 }
 
 /* With the words below it. */
-export const stripAndWords = day => day === null ? [] : [strip(day), "Last 24 hours: " + words(day, true)];
+export const stripAndWords = day => day === null ? [] : [strip(day), "Last 24 hours: " + briefWords(day)];

@@ -132,7 +132,8 @@ def live(pid):
               "and since when", b.text()[:300])
     told.told(b.js("return document.title").startswith("1 service is failing"), "as its title does")
     within("the last hour has it, too", lambda: "Changes in the last hour" in b.text() and "passing → " in b.text())
-    within("the failure is described once", lambda: b.text().count("connection refused") == 1)
+    within("the failure is described once", lambda: "Other checks" not in b.text() and b.js(
+        "return !document.querySelector('main > section:last-child tbody tr').innerText.includes('refused')"))
     within("the leader is shown by its name", lambda: "Leader\nnode1" in b.text())
     b.go("/ui/#/services/web")
     within("the instance has the check's output", lambda: "connection refused" in b.text())
