@@ -528,6 +528,7 @@ start_server(struct catalogd *c)
 	env.fire = catalogd_fire;
 	env.name = catalogd_name;
 	env.names = catalogd_store_changed;
+	env.shared_check = catalogd_shared_check;
 	env.rights = catalogd_rights_changed;
 	env.roots = roots_review;
 	env.phase = phases_changed;
@@ -613,6 +614,8 @@ start_agent(struct catalogd *c)
 		.report_sidecar = api_report_sidecar,
 		.sidecars = api_sidecars, .ask_dns = catalogd_ask_dns,
 		.call = route_call, .cancel = route_cancel,
+		.forward = catalogd_forward, .now = view_now,
+		.wake = view_changed,
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
 	};
 	struct views_ops	 vops = {
@@ -645,6 +648,7 @@ start_agent(struct catalogd *c)
 	ops.arg = c;
 	notes_start(c);
 	c->agent = agent_new(&ops, c->tokens, seed());
+	aops.is_shared = c->server != NULL ? catalogd_is_shared : NULL;
 	c->api = agent_api_new(c->agent, &aops);
 	catalogd_sync_start(c, seed());
 	c->views = views_new(&vops, c->conf.datacenter,
@@ -856,6 +860,8 @@ on_stop(struct child *child, void *arg)
 	sidecars_free(c->sidecars);
 	containers_free(c->containers);
 	externals_free(c->externals);
+	externals_free(c->shared_checks);
+	c->shared_checks = NULL;
 	standby_stop(c);
 	takeover_free(c->takeover);
 	c->takeover = NULL;

@@ -230,6 +230,21 @@ check_addresses(const struct catalogd *c)
 }
 
 static void
+check_sharing(const struct catalogd *c)
+{
+	struct local_service	*s;
+
+	if (!c->cat.shared_registrations)
+		return;
+	RB_FOREACH(s, local_services, &c->agent->services)
+		if (!s->deleted && s->not_shared != NULL)
+			condition_set(CONDITION_REGISTRATION_NOT_SHARED,
+			    agent_owner_of(&s->svc), "Another host has "
+			    "registered %.200s, but %s.", s->svc.id,
+			    s->not_shared);
+}
+
+static void
 on_conflict(const struct port_conflict *conflict, void *arg)
 {
 	const char *kept = conflict->inherited ? " The registration keeps it, "
@@ -417,6 +432,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_maintenance(c);
 	check_health(c);
 	check_addresses(c);
+	check_sharing(c);
 	check_sidecars(c);
 	check_external_agents(c);
 	if (catalogd_unanswered(c) >= UNANSWERED_MIN)

@@ -40,6 +40,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 	if (peer == PROC_CHECKD)
 		catalogd_mesh_link(c);
 	externals_link(c->externals, peer);
+	externals_link(c->shared_checks, peer);
 	switch (peer) {
 	case PROC_RPCD:
 		route_rpcd(c->route, l);
@@ -231,6 +232,7 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_EXTERNAL_RAN:
 		externals_result(c->externals, m);
+		externals_result(c->shared_checks, m);
 		break;
 	case IMSG_FETCHED:
 		catalogd_on_fetched(c, m);

@@ -96,6 +96,7 @@ peer_update(struct catalogd *c, const struct member *m)
 	p->status = m->status;
 	str_set(&p->address, m->addr);
 	p->external_checks = strmap_get(&m->tags, TAG_EXTERNAL_CHECKS) != NULL;
+	p->shared_checks = strmap_get(&m->tags, TAG_SHARED_CHECKS) != NULL;
 	p->must_close = overflow_must_close(m);
 	p->gossip_port = (uint16_t)m->port;
 	c->lan.servers_changed |= server || p->was_server;

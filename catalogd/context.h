@@ -65,6 +65,7 @@ struct catalogd {
 	struct catalogd_mesh	*mesh;
 	struct containers	*containers;	/* NULL unless enabled */
 	struct externals	*externals;	/* NULL unless enabled */
+	struct externals	*shared_checks;	/* the same, on a server */
 
 	struct ev_job		*job;		/* settle() */
 	struct ev_timer		*timer;

@@ -70,5 +70,11 @@ void catalogd_check_conditions(struct catalogd *);
 
 /* catalogd_externals.c: starts or ends the external checks, as configured. */
 void catalogd_configure_externals(struct catalogd *);
+void catalogd_shared_check(const char *id, void *catalogd);
+
+/* catalogd_shared.c: these implement the fields of struct agent_api_ops. */
+void *catalogd_forward(const char *method, struct schema *, const void *body,
+    uint64_t timeout_ms, call_fn *, void *fn_arg, void *catalogd);
+bool catalogd_is_shared(const char *id, bool of_check, void *catalogd);
 
 #endif

@@ -433,6 +433,7 @@ start_here(struct link_call *c, const struct method *m,
 		.secret = str_or(head->token, ""),
 		.admin = head->flags & CALL_ADMIN && str_empty(head->token),
 		.by = head->by,
+		.other_host = (head->flags & CALL_OTHER_HOST) != 0,
 		.received_ms = head->received_ms, .abandoned = head->abandoned
 	};
 

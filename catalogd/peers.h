@@ -14,6 +14,7 @@ struct peer {
 	bool		 server;	/* It is a server that takes calls. */
 	bool		 consul;	/* That server runs Consul. */
 	bool		 external_checks; /* It advertises external checks. */
+	bool		 shared_checks;	/* The same for shared instances. */
 	bool		 was_server;	/* It was a server when last alive. */
 	bool		 must_close;	/* see takeover/overflow.h */
 	uint16_t	 gossip_port;

@@ -439,3 +439,25 @@ route_rate_refusal(struct route *r, enum proc peer, const struct method *m,
 	free(secret);
 	return refusal;
 }
+
+struct route_call *
+route_call_for_user(struct route *r, const struct msg_call *m, struct schema *s,
+    const void *obj, uint64_t timeout_ms, call_fn *fn, void *arg)
+{
+	struct route_call	*c;
+	const char		*refusal;
+	struct wbuf		 w;
+
+	wb_init(&w, 0);
+	schema_encode(s, obj, &w);
+	refusal = route_rate_refusal(r, PROC_APID, method_find(m->method), m,
+	    w.p, w.len);
+	if (refusal == NULL)
+		c = call_out(r, m, w.p, w.len, timeout_ms, fn, arg);
+	else {
+		c = call_new(r, fn, arg);
+		call_fail_soon(c, refusal);
+	}
+	wb_free(&w);
+	return c;
+}

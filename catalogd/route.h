@@ -66,6 +66,10 @@ struct route_call *route_send(struct route *, const struct msg_call *,
 const char *route_rate_refusal(struct route *, enum proc peer,
     const struct method *, const struct msg_call *, const uint8_t *body,
     size_t len);
+/* Counts and sends a call that the agent makes for a user of its API. */
+struct route_call *route_call_for_user(struct route *, const struct msg_call *,
+    struct schema *, const void *body, uint64_t timeout_ms, call_fn *,
+    void *arg);
 /* An ANSWER of rpcd's. */
 void route_answer(struct route *, const struct imsg *);
 /* Like calls_shared(), for a result that rpcd is delivering. */

@@ -185,6 +185,7 @@ struct gossipd {
 	bool			 pool_seen;	/* a member of the LAN has told who
 						   there is */
 	bool			 external_checks; /* has that tag */
+	bool			 shared_checks;	/* the same */
 	bool			 leaving;
 	bool			 refused;	/* IMSG_REFUSE was sent */
 	bool			 has_log;	/* a server's Raft log */

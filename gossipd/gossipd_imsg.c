@@ -352,11 +352,11 @@ imsg_event(struct gossipd *g, const struct sf_event *e)
 }
 
 static void
-offer_external_checks(struct gossipd *g, bool offer)
+offer_checks(struct gossipd *g, bool *tag, bool offer)
 {
-	if (offer == g->external_checks || g->leaving)
+	if (offer == *tag || g->leaving)
 		return;
-	g->external_checks = offer;
+	*tag = offer;
 	pool_retag(&g->lan);
 }
 
@@ -368,8 +368,10 @@ imsg_link(struct gossipd *g, enum proc peer, struct ipc *ipc)
 	g->link_epoch[peer]++;
 	g->behind[peer] = false;
 	g->list_bytes[peer] = 0;
-	if (peer == PROC_CATALOGD)
-		offer_external_checks(g, false);
+	if (peer == PROC_CATALOGD) {
+		offer_checks(g, &g->external_checks, false);
+		offer_checks(g, &g->shared_checks, false);
+	}
 	if (ipc == NULL) {
 		if ((peer == PROC_DNSD || peer == PROC_EXECD) &&
 		    g->joins != NULL)
@@ -433,7 +435,8 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		clash_log_begun(g);
 		break;
 	case IMSG_EXTERNAL_TAG:
-		offer_external_checks(g, m->body[0] != 0);
+		offer_checks(g, m->body[1] != 0 ? &g->shared_checks :
+		    &g->external_checks, m->body[0] != 0);
 		break;
 	case IMSG_NOTES:
 		on_notes(g, m);

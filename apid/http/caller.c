@@ -45,6 +45,7 @@ asker_copy(struct asker *to, const struct asker *from)
 {
 	to->token = xstrdup(from->token);
 	to->admin = from->admin;
+	to->other_host = from->other_host;
 	to->user = xstrdup(from->user);
 	to->received_ms = from->received_ms;
 	to->abandoned = from->abandoned;
@@ -59,13 +60,13 @@ asker_clear(struct asker *a)
 	free(a->token);
 	free(a->user);
 	a->token = a->user = NULL;
-	a->admin = false;
+	a->admin = a->other_host = false;
 }
 
 bool
 asker_same(const struct asker *a, const struct asker *b)
 {
-	return a->admin == b->admin &&
+	return a->admin == b->admin && a->other_host == b->other_host &&
 	    strcmp(str_or(a->token, ""), str_or(b->token, "")) == 0;
 }
 
@@ -84,5 +85,6 @@ asker_hash(const struct asker *a, uint64_t question)
 {
 	const char	*token = str_or(a->token, "");
 
-	return hash_bytes(token, strlen(token), question + a->admin);
+	return hash_bytes(token, strlen(token),
+	    question + a->admin + (a->other_host ? 2 : 0));
 }

@@ -295,6 +295,8 @@ client_identify(struct request *r)
 	strlcpy(r->asker.address, client_owner(r, NULL, owner), ASKER_NAME_MAX);
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
+	r->asker.other_host = (r->route->flags & R_SHARED) != 0 &&
+	    !client_is_near(r);
 	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||
 	    client_shows_errors(r) ||
 	    consul_version_has(r->apid->agent.version, CONSUL_DENIAL_DETAIL);

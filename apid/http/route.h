@@ -28,7 +28,8 @@ enum route_flag {
 	R_UPGRADE = 1024,	/* servers before 0.5 lack its methods */
 	R_EXPLAIN = 2048,	/* no client expects a denial without detail */
 	R_SIDECAR = 4096,	/* the port for sidecars serves GET or PUT */
-	R_ORDERED = 8192	/* catalogd decides about an abandoned write */
+	R_ORDERED = 8192,	/* catalogd decides about an abandoned write */
+	R_SHARED = 16384	/* other hosts can get shared instances */
 };
 
 /* Handles a request, and must reply to it now or later. */

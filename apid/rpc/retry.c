@@ -207,6 +207,7 @@ send_call(struct retry_call *c)
 	if (m->peer == PROC_CATALOGD) {
 		head.token = m->asker.token;
 		head.flags |= m->asker.admin ? CALL_ADMIN : 0;
+		head.flags |= m->asker.other_host ? CALL_OTHER_HOST : 0;
 		head.by = m->asker.user;
 		head.received_ms = m->asker.received_ms;
 		head.abandoned = m->asker.abandoned;

@@ -261,6 +261,7 @@ agent_service_add(struct agent *a, struct node_service *svc, const char *token,
 	memset(svc, 0, sizeof(*svc));
 	str_set(&s->token, token);
 	s->exposes_nothing = exposes_nothing;
+	str_set(&s->not_shared, NULL);
 	s->seen = true;
 	admission_service(a, s);
 	/* The source or the registrar can change while the rest stays. */

@@ -101,6 +101,7 @@ struct local_service {
 	struct bytes		 check_paths, listed_headers;
 	bool			 exposes_nothing;
 	bool			 defaults_wanted;	/* it has a query */
+	char			*not_shared;	/* why it stayed local, or NULL */
 	char			*token;
 	enum agent_source	 source;
 	bool			 in_sync, deleted;

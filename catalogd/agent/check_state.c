@@ -11,8 +11,6 @@
 #include "common/base/log_output.h"
 #include "common/types/names.h"
 
-#define EXPIRED	"TTL expired"
-
 void
 agent_past_free(struct local_check *c)
 {
@@ -118,19 +116,11 @@ agent_set_state(struct agent *a, struct local_check *c, const char *status,
 void
 agent_ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
 {
-	char	*text = NULL;
+	char	*text = check_expired_output(c->chk.output);
 
 	c->ttl_at = AGENT_NEVER;
 	agent_log(a, c->owner, true, "check %s: critical: TTL expired",
 	    c->chk.check_id);
-	/* A check that was registered again may already have this output. */
-	if (strncmp(str_or(c->chk.output, ""), EXPIRED, strlen(EXPIRED)) == 0)
-		text = xstrdup(c->chk.output);
-	else if (str_empty(c->chk.output))
-		text = xstrdup(EXPIRED);
-	else
-		xasprintf(&text, EXPIRED " (last output before timeout "
-		    "follows): %s", c->chk.output);
 	(void)set_state(a, c, HEALTH_CRITICAL, text, now);
 	a->ops.drop_state(c->chk.check_id, a->ops.arg);
 	free(text);

@@ -146,9 +146,7 @@ agent_update_check(struct agent *a, const struct agent_update *u,
     uint64_t now, struct agent_error *err)
 {
 	struct local_check	*c = agent_check_find(a, u->id);
-	const char		*output = str_or(u->output, "");
-	size_t			 len = strlen(output), max;
-	char			*cut = NULL;
+	char			*output;
 
 	if (!check_status_valid(u->status))
 		return def_error(err, CALL_INVALID,
@@ -156,19 +154,11 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	if (c == NULL || c->kind != CHECK_TTL)
 		return def_error(err, CALL_FAILED, "CheckID \"%s\" does not "
 		    "have associated TTL", str_or(u->id, ""));
-	max = a->cat.check_output_max_size > 0 ?
-	    a->cat.check_output_max_size : CHECK_OUTPUT_MAX;
-	if (c->def.output_max_size > 0 &&
-	    (uint64_t)c->def.output_max_size < max)
-		max = c->def.output_max_size;
-	if (len > max) {
-		xasprintf(&cut, "%.*s ... (captured %zu of %zu bytes)",
-		    (int)max, output, max, len);
-		output = cut;
-	}
+	output = check_ttl_output(u->output, a->cat.check_output_max_size,
+	    (uint64_t)c->def.output_max_size);
 	agent_set_state(a, c, u->status, output, now);
 	agent_ttl_start(a, c, true, now);
-	free(cut);
+	free(output);
 	alias_update_stale(a, now);
 	return 0;
 }

@@ -16,9 +16,6 @@
 #define NODE_MAINT_DEFAULT						\
 	"Maintenance mode is enabled for this node, but no reason was "	\
 	"provided. This is a default message."
-#define SERVICE_MAINT_DEFAULT						\
-	"Maintenance mode is enabled for this service, but no reason "	\
-	"was provided. This is a default message."
 
 #define MAINT_MAX_NS	(10LL * 365 * 86400 * NS_PER_S)
 
@@ -52,14 +49,14 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	}
 	memset(&n, 0, sizeof(n));
 	str_set(&n.chk.check_id, id);
-	str_set(&n.chk.name, s != NULL ? "Service Maintenance Mode" :
+	str_set(&n.chk.name, s != NULL ? SERVICE_MAINTENANCE_NAME :
 	    "Node Maintenance Mode");
 	str_set(&n.chk.status, HEALTH_CRITICAL);
 	if (str_empty(reason))
-		reason = s != NULL ? SERVICE_MAINT_DEFAULT :
+		reason = s != NULL ? SERVICE_MAINTENANCE_NOTES :
 		    NODE_MAINT_DEFAULT;
 	str_set(&n.chk.notes, reason);
-	str_set(&n.chk.type, "maintenance");
+	str_set(&n.chk.type, MAINTENANCE_TYPE);
 	if (s != NULL)
 		str_set(&n.chk.service_id, s->svc.id);
 	if (str_empty(token) && s != NULL)

@@ -81,6 +81,7 @@ service_free(struct agent *a, struct local_service *s)
 	free(s->check_paths.p);
 	free(s->listed_headers.p);
 	free(s->untold.why);
+	free(s->not_shared);
 	free(s->token);
 	free(s->by);
 	free(s->owner);

@@ -149,7 +149,8 @@ add_sidecar_use(const struct ports_env *env, struct claimant *c, char *address,
 	} else if (role == PORT_UPSTREAM)
 		claim->restricted = env->cat->acl.strict &&
 		    !listen_is_loopback(&claim->use.at) &&
-		    (env->cat->serve_sidecars || env->cat->external_checks);
+		    (env->cat->serve_sidecars || env->cat->external_checks ||
+		    env->cat->shared_registrations);
 }
 
 /*

@@ -14,6 +14,7 @@
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"
+#include "common/types/shared.h"
 #include "common/types/virtual.h"
 
 #define BY_STORE(id, ...) extern const struct server_method id##_method;

@@ -45,6 +45,7 @@
 #include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
+#include "catalogd/server/rpc/shared_checks.h"
 #include "catalogd/server/rpc/unsupported.h"
 #include "catalogd/server/rpc/virtual_calls.h"
 #include "catalogd/server/server.h"
@@ -60,6 +61,7 @@
 #include "common/codec/msgpack.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
+#include "common/types/errors.h"
 
 #define LEAVE_MS 3000	/* how long another server may take to take over */
 #define LEAVE_LOOK_MS 20
@@ -115,6 +117,9 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 			ca_changed(srv);
 		else if (ch.item[i].kind == WATCH_SECURITY)
 			phase_changed(srv);
+		else if (ch.item[i].kind == WATCH_SHARED &&
+		    srv->env.shared_check != NULL)
+			srv->env.shared_check(ch.item[i].name, srv->env.arg);
 	}
 	session_applied(srv, index, &ch);
 	expiry_applied(srv, &ch);
@@ -169,7 +174,7 @@ on_lost(void *tag, bool logged, void *arg)
 {
 	(void)arg;
 	if (logged)
-		call_fail(tag, "leadership lost while committing log");
+		call_fail(tag, ERR_LEADERSHIP_LOST);
 	else
 		call_restart(tag);
 }
@@ -438,6 +443,7 @@ server_report(const struct server *srv, struct loop_report *report)
 		lost_writes_report(srv->life->lost_writes);
 		health_poll_refresh(srv->health_poll);
 		lease_check_report(srv);
+		shared_checks_report(srv);
 	}
 	room_report(srv, report);
 	quota_report(srv, report);
@@ -573,6 +579,12 @@ server_names(struct server *srv,
 	store_each_name(srv->store, names_service, &a);
 	store_each_node(srv->store, names_node, &a);
 	store_each_query(srv->store, names_query, &a);
+}
+
+bool
+server_is_current(const struct server *srv)
+{
+	return server_names_known(srv) && !replica_lagging(srv->replica);
 }
 
 bool

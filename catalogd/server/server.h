@@ -73,6 +73,8 @@ bool server_names_known(const struct server *);
 /* Runs the function for the name of each service, node and prepared query. */
 void server_names(struct server *, void (*)(enum view_kind, const char *name,
     void *arg), void *arg);
+/* Returns true if the server has caught up with the log, and keeps up. */
+bool server_is_current(const struct server *);
 bool server_is_leader(const struct server *);
 /* Returns the store, which is borrowed until the loop runs again. */
 const struct store *server_store(const struct server *);

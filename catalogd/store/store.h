@@ -71,6 +71,7 @@ enum watch_kind {
 	WATCH_HISTORY,		/* any row of it */
 	WATCH_SECURITY,		/* any row of the security table */
 	WATCH_LEASE,		/* a lease, by store_lease_name() */
+	WATCH_SHARED,		/* a check of a shared instance, by its ID */
 	/* Names of these are keys, in which case matters. */
 	WATCH_KEY,		/* a key */
 	WATCH_PREFIX		/* any key that begins so; as a change: all of

@@ -8,6 +8,7 @@
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_rule_history.h"
 #include "catalogd/store/store_security.h"
+#include "catalogd/store/store_shared.h"
 #include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
 

@@ -37,6 +37,7 @@ struct check_row {
 	RB_ENTRY(check_row)	 group_entry;
 	struct node_row		*node;
 	struct service_row	*service;	/* NULL: the node's own */
+	struct shared_check	*shared;	/* or NULL; see store_shared.h */
 	struct postings		 terms;
 	bool			 borrowed;	/* see store_part() */
 	struct health_check	 c;
@@ -55,6 +56,7 @@ struct service_row {
 	uint64_t		 touched;	/* it, its node or a check, by
 						   that entry */
 	bool			 borrowed;	/* see store_part() */
+	bool			 shared;	/* see store_shared.h */
 	struct node_service	 s;
 };
 RB_HEAD(service_tree, service_row);
@@ -93,6 +95,15 @@ struct node_row {
 };
 RB_HEAD(node_tree, node_row);
 RB_HEAD(node_id_tree, node_row);
+
+/* An entry in the index of shared instances, or in that of their checks. */
+struct shared_id {
+	RB_ENTRY(shared_id)	 entry;
+	const char		*id;		/* follows the struct */
+	struct service_row	*service;
+	struct check_row	*check;		/* NULL for an instance */
+};
+RB_HEAD(shared_ids, shared_id);
 
 /* ---- keys ---- */
 
@@ -274,6 +285,7 @@ struct store {
 	struct node_tree	 nodes;
 	struct node_id_tree	 node_ids;
 	struct set_tree		 sets;
+	struct shared_ids	 shared_services, shared_checks;
 	struct bucket_tree	 terms;
 	bool			 no_terms;	/* see store_part() */
 	struct trie		 keys, tombs;
@@ -540,6 +552,24 @@ void security_clear(struct store *);
 struct lease_change;
 void apply_lease(struct store *, uint64_t index, struct lease_change *,
     struct store_answer *, struct changes *);
+
+/* What leases and shared instances have in common (store_lease.c). */
+/* Returns false and sets the error if an ordinary node has that name. */
+bool lease_node_is_usable(const struct store *, const char *node,
+    struct store_answer *);
+void lease_set_status(struct store *, uint64_t index, struct check_row *,
+    const char *status, const char *output, struct changes *);
+/* Also removes the node, if that has no other instance. */
+void lease_remove_instance(struct store *, uint64_t index, struct service_row *,
+    struct changes *);
+
+/* Shared instances (store_shared.c). */
+struct shared_change;
+void apply_shared(struct store *, uint64_t index, struct shared_change *,
+    struct store_answer *, struct changes *);
+/* Call these before any row is freed, and before a check changes its service. */
+void shared_unlink_service(struct store *, struct service_row *);
+void shared_unlink_check(struct store *, struct check_row *, struct changes *);
 
 /* ---- access control ---- */
 

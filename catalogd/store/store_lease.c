@@ -83,12 +83,21 @@ struct lease_walk {
 };
 
 static bool
+walk_check(const struct node *n, const struct health_check *c, void *arg)
+{
+	const struct lease_walk	*w = arg;
+
+	return store_lease(w->store, n->node, c->service_id) != c ||
+	    w->fn(n, c, w->arg);
+}
+
+static bool
 walk_node(const struct node *n, void *arg)
 {
 	const struct lease_walk	*w = arg;
 
 	if (store_is_lease_node(w->store, n->node))
-		store_each_check(w->store, n->node, w->fn, w->arg);
+		store_each_check(w->store, n->node, walk_check, arg);
 	return true;
 }
 
@@ -111,27 +120,56 @@ store_entry_lease(struct wbuf *w, const struct lease_change *change)
 	schema_encode_lean(&lease_change_schema, change, w);
 }
 
-static void
-set_status(struct store *s, uint64_t index, struct check_row *row,
-    const struct lease_change *change, struct changes *ch)
+bool
+lease_node_is_usable(const struct store *s, const char *node,
+    struct store_answer *a)
+{
+	if (store_is_lease_node(s, node))
+		return true;
+	xasprintf(&a->error, "cannot register the lease: the catalog has an "
+	    "ordinary node named \"%s\"; rename or deregister it",
+	    str_or(node, ""));
+	return false;
+}
+
+void
+lease_set_status(struct store *s, uint64_t index, struct check_row *row,
+    const char *status, const char *output, struct changes *ch)
 {
 	struct health_check	c;
 
 	schema_copy(&health_check_schema, &c, &row->c);
-	str_set(&c.status, change->status);
-	str_set(&c.output, change->output);
+	str_set(&c.status, status);
+	str_set(&c.output, output);
 	check_put(s, index, row->node, row->service, &c, ch);
 }
 
-static void
-remove_lease(struct store *s, uint64_t index, struct check_row *row,
+void
+lease_remove_instance(struct store *s, uint64_t index, struct service_row *svc,
     struct changes *ch)
 {
-	struct node_row	*n = row->node;
+	struct node_row	*n = svc->node;
 
-	service_remove(s, index, row->service, ch);
+	service_remove(s, index, svc, ch);
 	if (RB_EMPTY(&n->services))
 		node_remove(s, index, n, ch);
+}
+
+/* A lease inherits nothing from a shared instance that it replaces. */
+static void
+put_lease(struct store *s, uint64_t index, struct lease_change *change,
+    struct store_answer *a, struct changes *ch)
+{
+	struct check_row	*lease, *c, *next;
+
+	apply_register(s, index, change->registration, a, ch);
+	if (a->error != NULL ||
+	    (lease = lease_find(s, change->node, change->id)) == NULL)
+		return;
+	shared_unlink_service(s, lease->service);
+	RB_FOREACH_SAFE(c, check_group, &lease->service->checks, next)
+		if (c->shared != NULL)
+			check_remove(s, index, c, ch);
 }
 
 /* Returns false if the entry had no effect. */
@@ -142,21 +180,18 @@ change_lease(struct store *s, uint64_t index, struct lease_change *change,
 	struct check_row	*row = lease_find(s, change->node, change->id);
 
 	if (change->registration != NULL) {
-		if (store_is_lease_node(s, change->registration->node))
-			apply_register(s, index, change->registration, a, ch);
-		else
-			xasprintf(&a->error, "cannot register the lease: the "
-			    "catalog has an ordinary node named \"%s\"; rename "
-			    "or deregister it", str_or(change->node, ""));
+		if (lease_node_is_usable(s, change->registration->node, a))
+			put_lease(s, index, change, a, ch);
 		return a->error == NULL;
 	}
 	if (row == NULL ||
 	    (change->index != 0 && change->index != row->c.modify_index))
 		return false;
 	if (str_empty(change->status))
-		remove_lease(s, index, row, ch);
+		lease_remove_instance(s, index, row->service, ch);
 	else
-		set_status(s, index, row, change, ch);
+		lease_set_status(s, index, row, change->status, change->output,
+		    ch);
 	return true;
 }
 

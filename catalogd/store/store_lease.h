@@ -10,7 +10,6 @@
 #include "catalogd/store/store.h"
 #include "common/types/lease.h"
 
-#define LEASE_CHECK_PREFIX	"lease:"	/* and the instance's ID */
 #define LEASE_FORMAT		"1"
 
 /*

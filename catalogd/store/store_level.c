@@ -10,6 +10,7 @@
 #include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_security.h"
+#include "catalogd/store/store_shared.h"
 #include "catalogd/store/store_snapshot.h"
 #include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
@@ -137,6 +138,19 @@ static void
 find_leases(const struct store *s, struct search *x)
 {
 	store_each_lease(s, visit_lease, x);
+}
+
+static bool
+visit_shared(const struct node *n, const struct node_service *svc, void *x)
+{
+	(void)n;
+	return report_if(true, svc->service, svc->id, x);
+}
+
+static void
+find_shared(const struct store *s, struct search *x)
+{
+	store_each_shared_service(s, visit_shared, x);
 }
 
 static bool
@@ -301,6 +315,9 @@ static const struct {
 	{ { 6, "roots that a secure cluster has from its primary datacenter",
 	    "make this datacenter its own primary, and rotate the CA" },
 	    find_host_intermediates },
+	{ { LEVEL_SHARED, "shared instances", "turn off "
+	    "enable_shared_registrations, and then restart their applications "
+	    "or deregister them on a server" }, find_shared },
 };
 
 /*

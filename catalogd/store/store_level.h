@@ -31,6 +31,8 @@ struct wbuf;
 #define LEVEL_SESSION_CHECKS 6
 /* From this level on, the servers can assign virtual addresses. */
 #define LEVEL_VIRTUAL	7
+/* From this level on, instances can be shared. */
+#define LEVEL_SHARED	9
 
 /*
  * Held: a downgrade is in progress, so the leader must not raise the level.

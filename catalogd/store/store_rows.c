@@ -378,6 +378,7 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 	terms_touch(&n->terms, WATCH_TERM_SERVICES, ch);
 	use_service(svc, USE_RELEASE);
 	virtual_count(s, &svc->s, false);
+	shared_unlink_service(s, svc);
 	RB_REMOVE(service_tree, &n->services, svc);
 	s->nservices--;
 	/* Consul's checks have a new index, too, even if it had none. */
@@ -473,6 +474,8 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 		changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 		RB_REMOVE(check_group, group_of(c), c);
 		use_check(s, c, USE_RELEASE);
+		if (c->service != svc)
+			shared_unlink_check(s, c, ch);
 		was = c->borrowed ? xstrdup(c->c.status) : c->c.status;
 		c->c.status = NULL;
 		row_clear(&health_check_schema, &c->c, &c->borrowed);
@@ -502,6 +505,7 @@ check_remove(struct store *s, uint64_t index, struct check_row *c,
 	RB_REMOVE(check_tree, &c->node->checks, c);
 	terms_drop(s, &c->terms, ch);
 	use_check(s, c, USE_RELEASE);
+	shared_unlink_check(s, c, ch);
 	s->nchecks--;
 	row_clear(&health_check_schema, &c->c, &c->borrowed);
 	free(c);

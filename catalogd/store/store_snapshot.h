@@ -103,6 +103,9 @@ void sessions_dump(const struct store *, struct wbuf *);
 void security_dump(const struct store *, struct wbuf *);
 bool security_restore(struct store *, const char *hex, uint64_t index);
 
+void shared_dump(const struct store *, struct wbuf *);
+bool shared_restore(struct store *, const char *hex, uint64_t index);
+
 void key_history_dump(const struct store *, struct wbuf *);
 bool key_history_restore(struct store *, const char *rest, uint64_t index);
 void key_history_restored(struct store *);

@@ -3,6 +3,7 @@
  * all follow.
  */
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_shared.h"
 #include "catalogd/store/store_snapshot.h"
 #include "catalogd/store/store_virtual_i.h"
 #include "common/base/util.h"
@@ -69,5 +70,6 @@ const struct store_table store_tables[] = {
 	    security_restore },
 	{ key_history_clear, key_history_dump, key_history_restored,
 	    KEY_HISTORY_RECORD, key_history_restore },
+	{ NULL, shared_dump, NULL, SHARED_RECORD, shared_restore },
 };
 const size_t store_ntables = NELEM(store_tables);

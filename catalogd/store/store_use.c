@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/store_shared.h"
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_use.h"
 #include "catalogd/store/template.h"
@@ -107,10 +108,13 @@ use_service(const struct service_row *svc, enum use_change change)
 static void
 use_node_check(const struct check_row *c, enum use_change change)
 {
+	struct health_check	whole = c->c;	/* borrowed */
 	struct owner_name	o;
 
+	if (c->shared != NULL)
+		whole.definition = c->shared->definition;
 	count(c->node->check_use, change, owner_of_check(&o, &c->c),
-	    weight_of_check(&c->c, NULL, NULL));
+	    weight_of_check(&whole, NULL, NULL));
 }
 
 static void

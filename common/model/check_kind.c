@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 
 #define NO	0xc2	/* false, as msgpack has it; true is one more */
+#define EXPIRED	"TTL expired"
 
 enum where { NOWHERE, CATALOGD, CHECKD, EXECD, DOCKD };
 
@@ -100,6 +101,37 @@ check_reason_len(const char *output)
 	size_t	 n = strcspn(output, "\r\n");
 
 	return n < CHECK_REASON_MAX ? (int)n : CHECK_REASON_MAX;
+}
+
+char *
+check_ttl_output(const char *output, uint64_t agent_max, uint64_t check_max)
+{
+	size_t	 len = strlen(str_or(output, ""));
+	size_t	 max = agent_max > 0 ? agent_max : CHECK_OUTPUT_MAX;
+	char	*text;
+
+	if (check_max > 0 && check_max < max)
+		max = check_max;
+	if (len <= max)
+		return xstrdup(str_or(output, ""));
+	xasprintf(&text, "%.*s ... (captured %zu of %zu bytes)", (int)max,
+	    output, max, len);
+	return text;
+}
+
+char *
+check_expired_output(const char *last)
+{
+	char	*text;
+
+	if (str_empty(last))
+		return xstrdup(EXPIRED);
+	/* A check that was registered again may already have this output. */
+	if (strncmp(last, EXPIRED, strlen(EXPIRED)) == 0)
+		return xstrdup(last);
+	xasprintf(&text, EXPIRED " (last output before timeout follows): %s",
+	    last);
+	return text;
 }
 
 bool

@@ -64,6 +64,14 @@ bool check_kind_probed(enum check_kind);
 /* How much of an output a line of the log has: its first line, or less. */
 int check_reason_len(const char *output);
 
+/*
+ * These return the output of a TTL check after a heartbeat, and after its
+ * expiry.  The caller frees it.  A limit of 0 means that it is not set.
+ */
+char *check_ttl_output(const char *output, uint64_t agent_max,
+    uint64_t check_max);
+char *check_expired_output(const char *last_output);
+
 /* What checkd is to run: a check that stands at `status` now.  output_max: the
  * agent's, 0 for the default.  out is the caller's to clear. */
 void check_def_msg(const struct check_def *, const char *id,

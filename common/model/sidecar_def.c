@@ -20,8 +20,8 @@ sidecar_id(const char *service_id)
 	return id;
 }
 
-static bool
-has_sidecar(const struct service_def *def)
+bool
+sidecar_def_exists(const struct service_def *def)
 {
 	const struct bytes	*value = &def->connect.sidecar_service;
 	struct rbuf		 r;
@@ -44,7 +44,7 @@ decode(const struct bytes *value, struct service_def *sidecar, char *why)
 		if (!str_empty(sidecar->id))
 			fault = "A SidecarService cannot specify an ID as this "
 			    "is managed by the agent";
-		else if (has_sidecar(sidecar))
+		else if (sidecar_def_exists(sidecar))
 			fault = "A SidecarService cannot have a nested "
 			    "SidecarService";
 		else
@@ -108,7 +108,7 @@ sidecar_def_expand(const struct service_def *service,
 	char		*text;
 
 	memset(sidecar, 0, sizeof(*sidecar));
-	if (!has_sidecar(service))
+	if (!sidecar_def_exists(service))
 		return 0;
 	if (decode(&service->connect.sidecar_service, sidecar, why) == -1)
 		return -1;

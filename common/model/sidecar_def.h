@@ -24,5 +24,7 @@ char *sidecar_id(const char *service_id);
  */
 int sidecar_def_expand(const struct service_def *service,
     struct service_def *sidecar, char why[SIDECAR_FAULT_MAX]);
+/* Returns true if the service has a sidecar_service, valid or not. */
+bool sidecar_def_exists(const struct service_def *);
 
 #endif

@@ -54,10 +54,11 @@ enum call_target {
  * socket): catalogd gives it the rights of one.
  * NOT_SERVER: rpcd has the call from a peer that is not a server.
  * TLS: the host of a CALL_ADDRESS is expected to serve TLS.
+ * OTHER_HOST: apid's client uses neither loopback nor the Unix socket.
  */
 enum {
 	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
-	CALL_NOT_SERVER = 32, CALL_TLS = 64
+	CALL_NOT_SERVER = 32, CALL_TLS = 64, CALL_OTHER_HOST = 128
 };
 
 /*

@@ -108,7 +108,8 @@ method_limits(const struct method *m)
 bool
 method_renews(const struct method *m)
 {
-	return m->id == METHOD_session_renew || m->id == METHOD_lease_renew;
+	return m->id == METHOD_session_renew || m->id == METHOD_lease_renew ||
+	    m->id == METHOD_shared_renew;
 }
 
 enum method_class

@@ -25,7 +25,6 @@
 #define LOOPBACK	"127.0.0.1"
 #define DEFAULT_SOCKET_MODE "0666"	/* as open as a TCP port is */
 #define OCTAL		8
-#define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define PROTOCOL_MAX	16
 #define TIMEOUT_MAX_MS	(3600 * 1000)
 

@@ -92,7 +92,7 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Auth methods other than jwt and kubernetes", "Logins fail.",
 	    { "auth method" }, NULL, NULL },
 
-	{ "Leases", "They never expire, and their checks pass for ever.",
+	{ "Leases", "They and shared instances keep their last status for ever.",
 	    { "lease" }, NULL, "" },
 	{ "Keys with a TTL", "They never expire.", { "key with TTL" }, NULL,
 	    "" },

@@ -210,6 +210,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , script_checks_http, "script_checks_http", 0, NULL)	\
 	F(T, BOOL, , script_checks_files, "script_checks_files", 0, NULL) \
 	F(T, BOOL, , external_checks, "external_checks", 0, NULL)	\
+	F(T, BOOL, , shared_registrations, "shared_registrations", 0, NULL) \
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, BOOL, , dns_service_txt, "dns_service_txt", 0, NULL)	\

@@ -242,6 +242,12 @@ err_is_path_lost(const char *error)
 }
 
 bool
+err_is_leadership_lost(const char *error)
+{
+	return caused_by(error, ERR_LEADERSHIP_LOST);
+}
+
+bool
 err_is_timeout(const char *error)
 {
 	return caused_by(error, "timed out");

@@ -55,6 +55,7 @@ const char *err_agent_denial(const char *);
 /* ---- reaching a server ---- */
 
 #define ERR_NO_LEADER		"No cluster leader"
+#define ERR_LEADERSHIP_LOST	"leadership lost while committing log"
 #define ERR_NO_SERVERS		"No known Consul servers"
 #define ERR_NO_DC_PATH		"No path to datacenter"
 #define ERR_RATE_LIMITED	"RPC rate limit exceeded"
@@ -100,6 +101,8 @@ bool err_is_connection_lost(const char *);
 bool err_is_connection_refused(const char *);
 /* Like err_is_connection_lost(), for a connection anywhere on the path. */
 bool err_is_path_lost(const char *);
+/* The leader changed during a write, so its outcome is unknown. */
+bool err_is_leadership_lost(const char *);
 /* A server gave up waiting for the call, so its outcome is unknown. */
 bool err_is_timeout(const char *);
 /* The server does not implement the method, or the method's whole service. */

@@ -11,6 +11,7 @@
 #define LEASE_META		"disco-lease"
 
 #define LEASE_NODE_PREFIX	"_lease."	/* and the service's name */
+#define LEASE_CHECK_PREFIX	"lease:"	/* and the instance's ID */
 
 /* The service's name and the ID together identify a lease. */
 #define LEASE(F, T)							\

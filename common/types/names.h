@@ -22,6 +22,17 @@
 #define TAG_READ_REPLICA	"read_replica"
 /* An agent has this tag while it takes a share of the external checks. */
 #define TAG_EXTERNAL_CHECKS	"external_checks"
+/* The same for a server and the network checks of shared instances. */
+#define TAG_SHARED_CHECKS	"shared_checks"
+
+#define NOMAD_PREFIX		"_nomad-"	/* of the IDs that Nomad registers */
+
+/* The check that puts a service into maintenance mode. */
+#define MAINTENANCE_TYPE	"maintenance"
+#define SERVICE_MAINTENANCE_NAME "Service Maintenance Mode"
+#define SERVICE_MAINTENANCE_NOTES					\
+	"Maintenance mode is enabled for this service, but no reason "	\
+	"was provided. This is a default message."
 /* A follower of Consul's Raft has its RPC port in this tag. */
 #define TAG_STANDBY		"disco_standby"
 /* A server has this tag if it has taken over the data of Consul's servers. */

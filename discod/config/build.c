@@ -707,6 +707,7 @@ build_calls(const struct build *b)
 	c->catalog.script_checks_http = v_bool(v, KEY_SCRIPTS);
 	c->catalog.script_checks_files = scripts_in_files(v);
 	c->catalog.external_checks = v_bool(v, KEY_EXTERNAL_CHECKS);
+	c->catalog.shared_registrations = v_bool(v, KEY_SHARED_REGISTRATIONS);
 	c->catalog.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);

@@ -14,6 +14,7 @@
 #include "common/types/rpc.h"
 #include "common/types/sidecar.h"
 #include "common/base/util.h"
+#include "common/model/shared.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -57,6 +58,9 @@ expand_sidecar(const struct json *tree)
 	if (schema_json_decode(&service_def_schema, tree, SJ_FOLD | SJ_DURNUM,
 	    &service, why, sizeof(why), NULL) == -1)
 		return;
+	if (shared_service_obstacle(&service) == NULL &&
+	    sidecar_def_exists(&service))
+		abort();
 	if (sidecar_def_expand(&service, &sidecar, why) == 1 &&
 	    (str_empty(sidecar.id) || str_empty(sidecar.name)))
 		abort();

@@ -452,6 +452,17 @@ KINDS = {
     "Catalog.Register (node of leases)": fails(lambda d: {
         "Node": "_lease." + d.lease()["Name"], "SkipNodeUpdate": True, "Service": d.service()}),
 
+    # Shared instances.  net/shared-registrations has the rules for their IDs.  A
+    # service without an address is authorized, and then left to its agent.
+    "Shared.Apply": needs("service:write:web", lambda d: {
+        "Op": "register", "Register": {"Service": {"Name": "web"}}}),
+    "Shared.Renew": rows(lambda d: {
+        "Op": "update", "ID": "lease:" + d.lease()["ID"], "Status": "critical"}),
+    "Shared.List": rows(lambda d: {
+        "Name": d.one(SERVICES + [""]), "WithServices": True, "WithChecks": True}),
+    "Shared.Report": rows(lambda d: {
+        "Ops": [{"CheckID": "lease:" + d.lease()["ID"], "Status": "critical"}]}),
+
     # Keys, sessions, prepared queries and events.
     "GET /v1/kv/": rows(key_read, table="key", weight=6, names=("key", bare)),
     "PUT /v1/kv/": rows(key_put, weight=12),

@@ -31,6 +31,7 @@
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"
+#include "common/types/shared.h"
 #include "common/types/virtual.h"
 #include "common/types/msg.h"
 #include "common/types/kv_session.h"
@@ -90,6 +91,10 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Lease.Apply", "{\"Op\":\"register\",\"Lease\":{\"Name\":\"new\","
 	    "\"ID\":\"new\",\"Address\":\"10.0.0.9\",\"TTL\":\"1h\"}}" },
 	{ "Lease.Renew", "{\"Lease\":{\"Name\":\"new\",\"ID\":\"new\"}}" },
+	{ "Shared.Apply", "{\"Op\":\"register\",\"Register\":{\"Service\":"
+	    "{\"Name\":\"new\",\"Address\":\"10.0.0.9\"}}}" },
+	{ "Shared.Renew", "{\"Op\":\"update\",\"ID\":\"service:s-unseen\","
+	    "\"Status\":\"passing\"}" },
 	{ "KVS.Get", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyAge", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyHistory", "{\"Key\":\"k-unseen\"}" },
@@ -250,9 +255,15 @@ fill(struct closed *c)
 	struct kvs_request	 kv = { .datacenter = DC, .op = S("set") };
 	struct session_request	 se = { .datacenter = DC, .op = S("create") };
 	struct query_request	 qu = { .datacenter = DC, .op = S("create") };
+	struct agent_register	 shared = { .service = {
+		.name = S("s-unseen"), .address = S("10.0.0.9"),
+		.check = &(struct check_def){ .ttl = 3600 * NS_PER_S } } };
 	struct world		*w = &c->w;
 
 	put_node(w, "n-unseen", "10.0.0.1");
+	ck_error(w, "Shared.Apply", &shared_request_schema,
+	    &(struct shared_request){ .datacenter = DC,
+	    .op = S(SHARED_REGISTER), .registration = &shared }, NULL);
 	put_service(w, "n-unseen", "web-unseen", "web-unseen", "t-unseen");
 	put_check(w, "n-unseen", "c-unseen", "web-unseen", "passing");
 	kv.entry.key = S("k-unseen");

@@ -13,6 +13,7 @@
 
 struct agent_api;
 struct agent_wait;
+struct shared_response;
 
 struct agent_api_ops {
 	/* Tells the servers what changed; is that still under way? */
@@ -44,6 +45,15 @@ struct agent_api_ops {
 		    uint64_t timeout_ms, call_fn *, void *fn_arg, void *route);
 	void	(*cancel)(void *call, void *route);
 	void	*route;
+	/* Like call(), but it counts as a request of the body's token. */
+	void	*(*forward)(const char *method, struct schema *,
+		    const void *body, uint64_t timeout_ms, call_fn *,
+		    void *fn_arg, void *arg);
+	/* Looks an ID up in this server's store.  It is NULL on a client. */
+	bool	(*is_shared)(const char *id, bool of_check, void *arg);
+	/* Shared instances need the time, and a call of agent_api_run(). */
+	uint64_t (*now)(void *arg);
+	void	(*wake)(void *arg);
 	/*
 	 * What a secret's owner may do by now, for calls that have waited: as
 	 * rights_find(), with "" for this agent's users.  NULL: they are not
@@ -69,6 +79,9 @@ struct agent_caller {
 	const char		*by;		/* who he is; "" or NULL: unknown */
 	uint64_t		 received_ms;	/* see write_order.h; or 0 */
 	bool			 abandoned;	/* It has hung up. */
+	bool			 other_host;	/* see CALL_OTHER_HOST */
+	/* shared_call.c sets this to the servers' rows when it passes a call on. */
+	const struct shared_response *shared;
 };
 
 struct agent_api *agent_api_new(struct agent *, const struct agent_api_ops *);

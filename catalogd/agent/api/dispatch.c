@@ -8,6 +8,8 @@
 #include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/leaves.h"
 #include "catalogd/agent/api/request.h"
+#include "catalogd/agent/api/shared_call.h"
+#include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/write_order.h"
 #include "common/types/connect.h"
 #include "common/types/errors.h"
@@ -34,6 +36,7 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 	agent_leaves_init(api);
 	agent_defaults_init(api);
 	api_changes_init(api);
+	shared_copies_init(api);
 	api->order = write_order_new();
 	return api;
 }
@@ -48,6 +51,7 @@ agent_api_free(struct agent_api *api)
 	while ((w = TAILQ_FIRST(&api->waits)) != NULL)
 		agent_api_cancel(w);
 	api_changes_free(api);
+	shared_copies_free(api);
 	free(api->order);
 	agent_leaves_free(api);
 	agent_defaults_stop(api);
@@ -58,11 +62,12 @@ agent_api_free(struct agent_api *api)
 
 /* Returns 0 if the call has its response or will get one, or -1 on error. */
 static int
-handle(struct api_request *r, const struct handler *h, const uint8_t *p,
+handle(struct api_request *r, const struct method *m, const uint8_t *p,
     size_t len)
 {
-	const char	*why;
-	int		 rc;
+	const struct handler	*h = &handlers[m->id];
+	const char		*why;
+	int			 rc;
 
 	if (h->request == NULL)
 		return h->fn(r);
@@ -70,7 +75,7 @@ handle(struct api_request *r, const struct handler *h, const uint8_t *p,
 	if (schema_decode_all(h->request, p, len, r->body, &why) == 0) {
 		r->schema = h->request;
 		r->len = len;
-		rc = h->fn(r);
+		rc = shared_call_start(r, m, p) ? 0 : h->fn(r);
 		if (r->body != NULL)	/* api_change() can take it */
 			schema_clear(h->request, r->body);
 	} else
@@ -113,8 +118,9 @@ agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
 		(void)snprintf(r.err.text, sizeof(r.err.text),
 		    "%s is not an agent method", m->name);
 	else if (m != NULL) {
+		free(api->agent->by);	/* shared_call.c nests calls */
 		api->agent->by = m->read ? NULL : who_asks(caller);
-		done = handle(&r, &handlers[m->id], p, len) == 0;
+		done = handle(&r, m, p, len) == 0;
 		free(api->agent->by);
 		api->agent->by = NULL;
 		if (done)
@@ -161,7 +167,11 @@ agent_api_run(struct agent_api *api, uint64_t now)
 	struct agent_wait	*w;
 	uint64_t		 next = agent_leaves_run(api, now);
 	uint64_t		 defaults = agent_defaults_run(api, now);
+	uint64_t		 copies = shared_copies_run(api, now);
 
+	api->has_shared |= api->agent->cat.shared_registrations;
+	if (copies < next)
+		next = copies;
 	if (defaults < next)
 		next = defaults;
 again:

@@ -30,6 +30,7 @@
 #include "common/proxy/envoy_settings.h"
 #include "common/proxy/gateway.h"
 #include "common/types/errors.h"
+#include "common/types/shared.h"
 #include "common/types/virtual.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \
@@ -133,6 +134,53 @@ hash_text(const struct agent *a, const struct agent_service *s)
 	return text;
 }
 
+char *
+agent_service_hash(const struct agent *a, const struct node_service *svc)
+{
+	struct agent_service	borrowed = borrow_service(svc);
+
+	return hash_text(a, &borrowed);
+}
+
+/* Returns the shared instances that belong in the response.  Never NULL. */
+static const struct shared_response *
+shared_rows(const struct api_request *r)
+{
+	static const struct shared_response	none;
+
+	return r->caller != NULL && r->caller->shared != NULL ?
+	    r->caller->shared : &none;
+}
+
+static bool
+add_service(const struct agent *a, const struct node_service *svc,
+    const struct filter *f, struct agent_service_map *out)
+{
+	struct agent_service_pair	*p;
+	struct agent_service		 row = borrow_service(svc);
+
+	row.datacenter = a->conf.datacenter;
+	if (f != NULL && !filter_match(f, &row))
+		return false;
+	p = VEC_ADD(out);
+	p->key = xstrdup(str_or(svc->id, ""));
+	schema_copy(&agent_service_schema, &p->val, &row);
+	return true;
+}
+
+static void
+add_check(const struct health_check *row, const struct filter *f,
+    struct health_check_map *out)
+{
+	struct health_check_pair	*p;
+
+	if (f != NULL && !filter_match(f, row))
+		return;
+	p = VEC_ADD(out);
+	p->key = xstrdup(str_or(row->check_id, ""));
+	schema_copy(&health_check_schema, &p->val, row);
+}
+
 /*
  * These two add a copy, unless it is deleted, the caller may not read it, or it
  * does not match the filter.  The filter may be NULL.
@@ -141,27 +189,15 @@ static bool
 list_service(const struct api_request *r, const struct local_service *s,
     const struct filter *f, struct agent_service_map *out)
 {
-	struct agent_service_pair	*p;
-	struct agent_service		 row;
-
-	if (s->deleted || !may_read_service(r->acl, s))
-		return false;
-	row = borrow_service(&s->svc);
-	row.datacenter = r->api->agent->conf.datacenter;
-	if (f != NULL && !filter_match(f, &row))
-		return false;
-	p = VEC_ADD(out);
-	p->key = xstrdup(s->svc.id);
-	schema_copy(&agent_service_schema, &p->val, &row);
-	return true;
+	return !s->deleted && may_read_service(r->acl, s) &&
+	    add_service(r->api->agent, &s->svc, f, out);
 }
 
 static void
 list_check(const struct api_request *r, const struct local_check *c,
     const struct filter *f, struct health_check_map *out)
 {
-	struct health_check_pair	*p;
-	struct health_check		 row = c->chk;
+	struct health_check	row = c->chk;
 
 	if (c->deleted || !may_read_check(r->api->agent, r->acl, c))
 		return;
@@ -169,13 +205,43 @@ list_check(const struct api_request *r, const struct local_check *c,
 	agent_check_timing(c, &row);
 	if (agent_check_withheld(c))
 		row.output = (char *)(uintptr_t)NOT_ADMITTED;
-	if (f == NULL || filter_match(f, &row)) {
-		p = VEC_ADD(out);
-		p->key = xstrdup(c->chk.check_id);
-		schema_copy(&health_check_schema, &p->val, &row);
-	}
+	add_check(&row, f, out);
 	free(row.interval);
 	free(row.timeout);
+}
+
+static bool
+sees_local_service(const struct api_request *r, const char *id)
+{
+	const struct local_service *s = agent_service_find(r->api->agent, id);
+
+	return s != NULL && may_read_service(r->acl, s);
+}
+
+/* These two add the shared rows, except where a local one has the same ID. */
+static void
+list_shared_services(const struct api_request *r, const struct filter *f,
+    struct agent_service_map *out)
+{
+	const struct node_service_vec	*rows = &shared_rows(r)->services;
+
+	for (size_t i = 0; i < rows->n; i++)
+		if (!sees_local_service(r, rows->item[i].id))
+			(void)add_service(r->api->agent, &rows->item[i], f, out);
+}
+
+static void
+list_shared_checks(const struct api_request *r, const struct filter *f,
+    struct health_check_map *out)
+{
+	const struct health_check_vec	*rows = &shared_rows(r)->checks;
+	const struct local_check	*c;
+
+	for (size_t i = 0; i < rows->n; i++) {
+		c = agent_check_find(r->api->agent, rows->item[i].check_id);
+		if (c == NULL || !may_read_check(r->api->agent, r->acl, c))
+			add_check(&rows->item[i], f, out);
+	}
 }
 
 /* These two respond, unless the filter has taken too long. */
@@ -188,6 +254,7 @@ answer_services(struct api_request *r, const struct filter *f)
 
 	RB_FOREACH(s, local_services, &r->api->agent->services)
 		(void)list_service(r, s, f, &out.services);
+	list_shared_services(r, f, &out.services);
 	if ((done = f == NULL || !filter_ran_out(f)))
 		api_answer(r, &agent_services_schema, &out);
 	schema_clear(&agent_services_schema, &out);
@@ -203,6 +270,7 @@ answer_checks(struct api_request *r, const struct filter *f)
 
 	RB_FOREACH(c, local_checks, &r->api->agent->checks)
 		list_check(r, c, f, &out.checks);
+	list_shared_checks(r, f, &out.checks);
 	if ((done = f == NULL || !filter_ran_out(f)))
 		api_answer(r, &agent_checks_schema, &out);
 	schema_clear(&agent_checks_schema, &out);
@@ -270,15 +338,22 @@ on_agent_health(struct api_request *r)
 {
 	const struct agent_health_request	*q = r->body;
 	struct agent				*a = r->api->agent;
+	const struct health_check_vec	*shared = &shared_rows(r)->checks;
 	struct agent_health			 out = { 0 };
 	struct local_service			*s = NULL;
 
-	list_checks_of(r, "", &out);
 	if (!str_empty(q->name)) {
 		while ((s = agent_service_named(a, q->name, s)) != NULL)
 			list_health(r, s, &out);
 	} else if ((s = agent_service_find(a, q->id)) != NULL)
 		list_health(r, s, &out);
+	/* This node's checks do not affect a shared instance. */
+	if (shared_rows(r)->services.n == 0 || out.services.n > 0)
+		list_checks_of(r, "", &out);
+	list_shared_services(r, NULL, &out.services);
+	for (size_t i = 0; i < shared->n; i++)
+		if (!sees_local_service(r, shared->item[i].service_id))
+			add_check(&shared->item[i], NULL, &out.checks);
 	api_answer(r, &agent_health_schema, &out);
 	schema_clear(&agent_health_schema, &out);
 	return 0;
@@ -419,7 +494,16 @@ hash_answer(void *arg, uint64_t now)
 int
 on_agent_service(struct api_request *r)
 {
-	return service_answer(r, r->body);
+	struct agent_service	out;
+
+	if (shared_rows(r)->services.n == 0)
+		return service_answer(r, r->body);
+	out = borrow_service(shared_rows(r)->services.item);
+	out.content_hash = hash_text(r->api->agent, &out);
+	out.datacenter = r->api->agent->conf.datacenter;
+	api_answer(r, &agent_service_schema, &out);
+	free(out.content_hash);
+	return 0;
 }
 
 static void

@@ -38,7 +38,8 @@ struct wait_kind {
 	size_t	 size;
 	/* If this is NULL, the wait lasts until `until`. */
 	bool	(*over)(void *wait, uint64_t now);
-	void	(*answer)(void *wait, uint64_t now);	/* calls api_resume() */
+	/* It calls api_resume(), or sets a later `until`. */
+	void	(*answer)(void *wait, uint64_t now);
 	void	(*clear)(void *wait);			/* may be NULL */
 };
 
@@ -50,6 +51,8 @@ struct agent_api {
 	struct write_order	*order;
 	struct leaves		*leaves;
 	struct defaults_queries	*defaults;
+	struct shared_copies	*copies;
+	bool			 has_shared;	/* that key is or was set */
 	struct user_events	 events;
 	struct msg_check_runs	 runs;		/* while a call waits */
 	uint64_t		 runs_gen;	/* counts checkd's responses */
@@ -83,6 +86,8 @@ void api_resume(struct agent_wait *, uint64_t now, struct api_request *);
 /* registrations.c */
 /* Copies a service into the form of the agent's API.  The caller clears out. */
 void agent_service_of(const struct node_service *, struct agent_service *out);
+/* Returns the ContentHash of that form, which the caller frees. */
+char *agent_service_hash(const struct agent *, const struct node_service *);
 
 /* content_hash.c */
 uint64_t content_hash(const struct agent_service *, const char *version);

@@ -38,6 +38,11 @@ struct server_env {
 	 */
 	void	(*phase)(void *arg);
 	/*
+	 * Optional.  Reports a change of a shared instance's check, or with NULL
+	 * that the store has been replaced.
+	 */
+	void	(*shared_check)(const char *id, void *arg);
+	/*
 	 * Start and cancel a call to another server, another datacenter or this
 	 * node's gossipd, like route_call_server() and route_cancel().
 	 */

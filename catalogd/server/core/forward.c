@@ -210,7 +210,7 @@ forward_give_up(struct server_call *c)
 		return;
 	forward_cancel(c);
 	if (!c->method->read) {
-		call_fail(c, "leadership lost while committing log");
+		call_fail(c, ERR_LEADERSHIP_LOST);
 		return;
 	}
 	call_shorten_wait(c);

@@ -36,7 +36,7 @@ struct expiry {
 };
 
 static const struct expiry_kind *const kinds[] = {
-	&session_expiry, &key_expiry, &lease_expiry
+	&session_expiry, &key_expiry, &lease_expiry, &shared_expiry
 };
 
 static int

@@ -1,5 +1,6 @@
 /*
- * The leader's timers for everything that has a TTL: sessions, keys and leases.
+ * The leader's timers for everything that has a TTL: sessions, keys, leases
+ * and the checks of shared instances.
  *
  * The store has only the TTLs, and no clock.  A timer starts when its row is
  * written or renewed, and all timers start again with a new leader or a
@@ -30,7 +31,8 @@ struct expiry_kind {
 	void		(*start_all)(struct server *);
 	enum watch_kind	 change;	/* reports a write of a row */
 };
-extern const struct expiry_kind session_expiry, key_expiry, lease_expiry;
+extern const struct expiry_kind session_expiry, key_expiry, lease_expiry,
+    shared_expiry;
 
 void expiry_init(struct server *);
 void expiry_free(struct server *);

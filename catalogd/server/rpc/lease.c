@@ -34,11 +34,11 @@
 
 /* Returns the name of the node for a lease; the caller frees it. */
 static char *
-node_of(const struct lease *l)
+node_of(const char *service)
 {
 	char	*node;
 
-	xasprintf(&node, LEASE_NODE_PREFIX "%s", str_or(l->name, ""));
+	xasprintf(&node, LEASE_NODE_PREFIX "%s", str_or(service, ""));
 	for (char *p = node; *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
 	return node;
@@ -56,7 +56,8 @@ lease_refuses_write(const struct server *srv, const char *node, struct reply *r)
 	if (!store_is_lease_node(srv->store, node))
 		return false;
 	reply_error(r, "the node name \"%s\" is reserved for leases; use "
-	    "/v1/disco/lease to change a lease, or choose another name", node);
+	    "/v1/disco/lease to change a lease or /v1/agent to change a shared "
+	    "instance, or choose another name", node);
 	return true;
 }
 
@@ -123,6 +124,18 @@ const struct expiry_kind lease_expiry = {
 
 /* ---- registration ---- */
 
+struct register_request *
+lease_registration(const struct server *srv, const char *service)
+{
+	struct register_request	*reg = xcalloc(1, sizeof(*reg));
+
+	str_set(&reg->datacenter, srv->agent.datacenter);
+	reg->node = node_of(service);
+	strmap_put(&reg->node_meta, LEASE_META, LEASE_FORMAT);
+	reg->skip_node_update = true;
+	return reg;
+}
+
 static struct node_service *
 instance_new(const struct lease *l)
 {
@@ -154,13 +167,9 @@ static void
 add_registration(struct server *srv, const struct lease *l,
     struct lease_change *change, struct reply *r)
 {
-	struct register_request	*reg = xcalloc(1, sizeof(*reg));
+	struct register_request	*reg = lease_registration(srv, l->name);
 
 	change->registration = reg;
-	str_set(&reg->datacenter, srv->agent.datacenter);
-	str_set(&reg->node, change->node);
-	strmap_put(&reg->node_meta, LEASE_META, LEASE_FORMAT);
-	reg->skip_node_update = true;
 	reg->service = instance_new(l);
 	fill_check(VEC_ADD(&reg->checks), change->node, l);
 	check_service(reg->node, reg->service, "", r);
@@ -187,7 +196,7 @@ judge_lease(struct server *srv, const struct acl *acl, const void *arg,
 		r->missing.is_asked = true;
 		return false;
 	}
-	node = node_of(&req->lease);
+	node = node_of(req->lease.name);
 	old = store_service(srv->store, node, req->lease.id);
 	free(node);
 	return old == NULL || may(acl, ACL_SERVICE, MAY_WRITE, old->service, r);
@@ -197,7 +206,7 @@ static void
 on_denied(struct server *srv, const void *arg, const char *error)
 {
 	const struct lease_request	*req = arg;
-	char				*node = node_of(&req->lease);
+	char				*node = node_of(req->lease.name);
 
 	lease_check_failed(srv, &req->lease,
 	    store_lease(srv->store, node, req->lease.id) != NULL, error);
@@ -224,7 +233,7 @@ lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	}
 	if (strcmp(op, LEASE_DEREGISTER) == 0)
 		lease_check_succeeded(srv, l);
-	change.node = node_of(l);
+	change.node = node_of(l->name);
 	str_set(&change.id, l->id);
 	if (registers)
 		add_registration(srv, l, &change, r);
@@ -248,7 +257,7 @@ lease_renew_read(struct server *srv, const void *arg,
 	const struct lease_request	*req = arg;
 	const struct health_check	*c;
 	struct lease_status		 status = { 0 };
-	char				*node = node_of(&req->lease);
+	char				*node = node_of(req->lease.name);
 
 	(void)meta;
 	if ((c = store_lease(srv->store, node, req->lease.id)) != NULL) {

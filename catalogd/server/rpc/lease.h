@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+struct register_request;
 struct reply;
 struct server;
 
@@ -16,5 +17,8 @@ struct server;
  */
 bool lease_refuses_write(const struct server *, const char *node,
     struct reply *);
+/* Returns a registration of only a service's lease node.  The caller owns it. */
+struct register_request *lease_registration(const struct server *,
+    const char *service);
 
 #endif

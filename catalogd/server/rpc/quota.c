@@ -9,6 +9,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store.h"
+#include "catalogd/store/store_shared.h"
 #include "catalogd/store/template.h"
 #include "common/base/util.h"
 #include "common/model/owner.h"
@@ -150,13 +151,26 @@ service_of(const struct catalog_write *w, const struct health_check *c,
 	return store_service(w->store, w->node, c->service_id);
 }
 
+/* Returns a borrowed copy of a stored check, with any hidden definition. */
+static struct health_check
+whole_check(const struct store *store, const struct health_check *c)
+{
+	const struct shared_check *shared;
+	struct health_check whole = *c;
+
+	shared = store_shared_check(store, c->check_id);
+	if (shared != NULL && shared->row == c)
+		whole.definition = shared->definition;
+	return whole;
+}
+
 /* s is the check's service, or NULL. */
 static bool
 check_has_room(const struct catalog_write *w, const struct health_check *c,
     const struct node_service *s)
 {
 	const struct health_check *old;
-	struct health_check stored = *c;
+	struct health_check stored = *c, before;
 	struct owner_name o, former;
 
 	/* The store copies these into the check. */
@@ -168,6 +182,10 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 	old = store_check(w->store, w->node, c->check_id);
 	if (old != NULL && strcmp(owner_of_check(&former, old), o.text) != 0)
 		old = NULL;
+	if (old != NULL) {
+		before = whole_check(w->store, old);
+		old = &before;
+	}
 	if (!gain_fits(w, STORE_USE_CHECKS, o.text,
 	    weight_gain(old == NULL ? 0 : weight_of_check(old, NULL, NULL),
 	    weight_of_check(&stored, NULL, NULL))))
@@ -240,6 +258,21 @@ quota_register(struct server *srv, struct register_request *q, struct reply *r)
 			return false;
 	}
 	return true;
+}
+
+bool
+quota_output(struct server *srv, const struct acl *acl,
+    const struct health_check *c, char *output)
+{
+	struct reply r = { .acl = acl };
+	struct catalog_write w = write_to(srv, srv->store, c->node, NULL, &r);
+	struct health_check next = whole_check(srv->store, c);
+	bool fits;
+
+	next.output = output;
+	fits = is_exempt(&r) || check_has_room(&w, &next, NULL);
+	reply_clear(&r);
+	return fits;
 }
 
 static bool

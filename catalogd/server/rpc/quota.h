@@ -13,7 +13,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct acl;
 struct coordinate_update;
+struct health_check;
 struct prepared_query;
 struct register_request;
 struct reply;
@@ -49,6 +51,9 @@ bool quota_register(struct server *, struct register_request *, struct reply *);
 /* The store has the operation's rows as the earlier operations leave them. */
 bool quota_txn_op(struct server *, const struct store *, const struct txn_op *,
     struct quota_copies *, struct reply *);
+/* For a new output of a stored check.  It sets no error, and acl may be NULL. */
+bool quota_output(struct server *, const struct acl *,
+    const struct health_check *, char *output);
 /* For a session that is about to be created. */
 bool quota_session(struct server *, const struct session *,
     struct reply *);

@@ -166,6 +166,8 @@ install(struct server *srv, struct store *store)
 	key_history_review(srv);
 	watch_wake_all(srv, call_stop_waiting);
 	srv->env.names(srv->env.arg);
+	if (srv->env.shared_check != NULL)
+		srv->env.shared_check(NULL, srv->env.arg);
 	ca_changed(srv);
 	phase_changed(srv);
 }
