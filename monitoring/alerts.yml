@@ -296,7 +296,7 @@ groups:
           summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the limit {{ $labels.limit }} is in use"
           description: >-
             Raise the limit or reduce the load before requests are refused.
-            See "Server load" in docs/reference/limits.md.
+            See docs/reference/limits.md.
 
       - alert: DiscoLimitExceeded
         expr: increase(consul_limit_exceeded[10m]) > 0
@@ -306,5 +306,4 @@ groups:
           summary: "{{ $labels.instance }}: requests exceed the limit {{ $labels.limit }}"
           description: >-
             Raise the limit or reduce the load. The log of rpcd names the
-            clients that it refuses. See "Server load" in
-            docs/reference/limits.md.
+            clients that it refuses. See docs/reference/limits.md.
