@@ -144,8 +144,8 @@ ask_with(const char *who, const char *secret, bool admin, const char *method,
     const char *json, uint64_t now)
 {
 	struct schema		*s = requests[method_find(method)->id];
-	struct agent_caller	 caller = { rights_of(who), secret, "", admin,
-				    NULL, 0, false };
+	struct agent_caller	 caller = { .acl = rights_of(who), .shown = "",
+				    .secret = secret, .admin = admin };
 	struct agent_wait	*w;
 	struct wbuf		 b;
 	void			*body;

@@ -298,8 +298,8 @@ static inline struct agent_wait *
 manager_calls(struct agent_api *api, const char *method, const uint8_t *p,
     size_t len, uint64_t now, call_fn *fn, void *arg)
 {
-	struct agent_caller	 caller = { acl_new_manager(""), "", "", false,
-				    NULL, 0, false };
+	struct agent_caller	 caller = { .acl = acl_new_manager(""),
+				    .secret = "", .shown = "" };
 	struct agent_wait	*w;
 
 	w = agent_api_call(api, method, p, len, &caller, now, fn, arg);

@@ -490,8 +490,8 @@ setup_with_damaged_service(void)
 
 START_TEST(checks_of_a_damaged_service_pass_to_no_other)
 {
-	struct agent_caller	other = { acl_new_manager(""), "other", "",
-				    false, NULL, 0, false };
+	struct agent_caller	other = { .acl = acl_new_manager(""),
+				    .secret = "other", .shown = "" };
 	struct agent_register	r = { 0 };
 	struct wbuf		body;
 

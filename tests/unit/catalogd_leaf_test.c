@@ -145,8 +145,8 @@ static struct agent_wait *
 ask(const char *secret, uint64_t index, uint64_t now)
 {
 	struct leaf_request	 q = { .service = service, .index = index };
-	struct agent_caller	 who = { acl_new_manager(""), secret, secret,
-				    false, "", 0, false };
+	struct agent_caller	 who = { .acl = acl_new_manager(""), .by = "",
+				    .secret = secret, .shown = secret };
 	struct agent_wait	*w;
 	struct wbuf		 b;
 

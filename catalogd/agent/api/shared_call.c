@@ -18,10 +18,10 @@
 
 /* Many applications exit if they cannot register.  apid waits for 30 s. */
 #define REGISTER_MS	29000
-#define CALL_MS		15000	/* for the other calls; it outlasts an election */
+#define CALL_MS		15000	/* for other calls; it outlasts an election */
 #define OPTIONAL_MS	2000	/* for a call that the response can do without */
 #define RETRY_MS	250
-#define PAUSE_MS	1000	/* a later timer shows that the agent has paused */
+#define PAUSE_MS	1000	/* a timer this late shows a pause */
 #define POLL_MS		1000	/* while a read waits for another hash */
 /* apid does not report that the caller of a larger request has hung up. */
 #define RETRY_BYTES	(32u << 10)
@@ -168,7 +168,8 @@ on_written(struct shared_call *c, const struct shared_response *response)
 	else if (!str_empty(response->obstacle)) {
 		(void)def_error(&err, CALL_INVALID, "cannot add the check to "
 		    "\"%s\": an instance cannot be shared if %s; register the "
-		    "service together with the check", q->id, response->obstacle);
+		    "service together with the check", q->id,
+		    response->obstacle);
 		finish(c, err.status, err.text, NULL, 0);
 	} else if (c->renews && response->changed) {
 		c->renews = false;
@@ -236,9 +237,9 @@ static void
 send_call(struct shared_call *c)
 {
 	const struct agent_api_ops	*ops = &c->base.api->ops;
-	uint64_t			 now = now_ms(c);
-	uint64_t			 ms = c->end_ms > now ? c->end_ms - now : 1;
+	uint64_t			 now = now_ms(c), ms;
 
+	ms = c->end_ms > now ? c->end_ms - now : 1;
 	if (c->way == SHARED_WAY_READ)
 		c->base.call = ops->forward("Shared.List", &shared_query_schema,
 		    &c->route.read, c->route.read.allow_stale ? ms : OPTIONAL_MS,

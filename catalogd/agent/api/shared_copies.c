@@ -107,7 +107,8 @@ next_candidate(const struct agent_api *api, char *after)
 
 	s = after == NULL ? RB_MIN(local_services, all) :
 	    RB_NFIND(local_services, all, &key);
-	while (s != NULL && (str_equal(s->svc.id, after) || !may_be_copy(api, s)))
+	while (s != NULL &&
+	    (str_equal(s->svc.id, after) || !may_be_copy(api, s)))
 		s = RB_NEXT(local_services, all, s);
 	return s;
 }

@@ -65,7 +65,8 @@ shared_list_read(struct server *srv, const void *arg,
 
 	(void)meta;
 	if (!str_empty(q->name))
-		store_each_service(srv->store, NULL, q->name, list_if_shared, &l);
+		store_each_service(srv->store, NULL, q->name, list_if_shared,
+		    &l);
 	else if (str_empty(q->id))
 		store_each_shared_service(srv->store, list_service, &l);
 	else if ((svc = store_shared_service(srv->store, q->id)) != NULL)
