@@ -134,6 +134,21 @@ take_roots(struct gossipd *g, struct rbuf *r)
 	schema_clear(&conf_agent_schema, &a);
 }
 
+/* Of the gossip settings, a reload changes only gossip_through_servers. */
+static void
+reload_gossip(struct gossipd *g, struct rbuf *r)
+{
+	struct conf_gossip	c;
+
+	if (schema_decode(&conf_gossip_schema, r, &c) == -1)
+		fatalx("configuration: %s", r->err);
+	if (c.through_servers != g->conf.through_servers && !g->leaving) {
+		g->conf.through_servers = c.through_servers;
+		pool_retag(&g->lan);
+	}
+	schema_clear(&conf_gossip_schema, &c);
+}
+
 static void
 on_conf_item(struct child *c, enum conf_kind kind, struct rbuf *r, void *arg)
 {
@@ -147,6 +162,8 @@ on_conf_item(struct child *c, enum conf_kind kind, struct rbuf *r, void *arg)
 	if (g->lan.serf != NULL) {
 		if (kind == CONF_AGENT)
 			take_roots(g, r);
+		if (kind == CONF_GOSSIP)
+			reload_gossip(g, r);
 		return;
 	}
 	if ((kind == CONF_AGENT &&

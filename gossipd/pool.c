@@ -248,6 +248,8 @@ put_tags(const struct pool *p, struct wbuf *meta)
 		strmap_put(&tags, TAG_EXTERNAL_CHECKS, "1");
 	if (!p->wan && p->g->shared_checks)
 		strmap_put(&tags, TAG_SHARED_CHECKS, "1");
+	if (!p->wan && p->g->conf.through_servers)
+		strmap_put(&tags, TAG_RELAY, "1");
 	for (size_t i = 0; i < copied->n; i++)
 		strmap_put(&tags, copied->item[i].key, copied->item[i].val);
 	wb_init(meta, 0);

@@ -9,6 +9,7 @@
 #include "common/base/version.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/path.h"
+#include "gossipd/swim/reach.h"
 #include "gossipd/swim/tags.h"
 
 #define EXAMPLES	5	/* members that one condition names */
@@ -141,12 +142,36 @@ count_version(struct census *c, const struct serf_member *m)
 	free(text);
 }
 
+static void
+count_reach(struct pool *p, const struct serf_member *m)
+{
+	struct census		*c = &p->census;
+	struct reach_report	 r = reach_report(serf_swim(p->serf), m->id->num);
+	char			 at[ADDR_TEXT_MAX];
+
+	if (r.through_hubs)
+		(void)group_add(&c->through_hubs, m);
+	if (r.unreachable && group_add(&c->unreachable, m))
+		wb_printf(&c->unreachable.examples, " (%s)",
+		    gaddr_text(&m->id->addr, at));
+	if (!r.flapping || !group_add(&c->flapping, m))
+		return;
+	wb_printf(&c->flapping.examples, " (suspected %u times", r.accusations);
+	if (r.missed_by != NULL)
+		wb_printf(&c->flapping.examples, "; this node reached it when "
+		    "%.64s could not", ident_name(r.missed_by));
+	wb_printf(&c->flapping.examples, ")");
+}
+
 void
 pool_census_clear(struct census *c)
 {
 	wb_free(&c->failed.examples);
 	wb_free(&c->other_disco.examples);
 	wb_free(&c->consul.examples);
+	wb_free(&c->flapping.examples);
+	wb_free(&c->unreachable.examples);
+	wb_free(&c->through_hubs.examples);
 	memset(c, 0, sizeof(*c));
 }
 
@@ -163,11 +188,16 @@ take_census(struct pool *p, uint64_t now)
 	wb_init(&c->failed.examples, 0);
 	wb_init(&c->other_disco.examples, 0);
 	wb_init(&c->consul.examples, 0);
+	wb_init(&c->flapping.examples, 0);
+	wb_init(&c->unreachable.examples, 0);
+	wb_init(&c->through_hubs.examples, 0);
 	c->current = true;
 	c->next_ns = now + serf_count_all(p->serf) * CENSUS_NS;
 	while ((m = serf_member_next(p->serf, &i)) != NULL) {
 		if (m->status == MEMBER_ALIVE && !p->wan)
 			count_version(c, m);
+		if (m->status != MEMBER_LEFT && !p->wan)
+			count_reach(p, m);
 		if (m->status != MEMBER_FAILED)
 			continue;
 		if (now >= (uint64_t)m->at_ms * NS_PER_MS + grace_ns)
@@ -195,8 +225,17 @@ report_members(struct pool *p)
 	struct census	*c = &p->census;
 	uint64_t	 now = gossipd_now();
 
-	if (!c->current && now >= c->next_ns)
+	/* Reachability changes without any event about a member. */
+	if ((!c->current || !reach_is_empty(serf_swim(p->serf))) &&
+	    now >= c->next_ns)
 		take_census(p, now);
+	report_group(p, CONDITION_MEMBERS_UNREACHABLE, &c->unreachable,
+	    "replying through other members, but not to this node's own UDP "
+	    "and TCP probes");
+	report_group(p, CONDITION_MEMBERS_FLAPPING, &c->flapping,
+	    "failing and returning");
+	report_group(p, CONDITION_MEMBERS_RELAYED, &c->through_hubs,
+	    "replying to probes through the servers");
 	report_group(p, CONDITION_MEMBERS_FAILED, &c->failed,
 	    "listed as failed");
 	report_group(p, CONDITION_MIXED_VERSIONS, &c->other_disco,

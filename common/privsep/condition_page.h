@@ -32,6 +32,8 @@
 #define PAGE_EXTERNAL	"docs/guides/services.md#check-an-external-service"
 #define PAGE_FEATURE_LOSS \
 	"docs/guides/migrate-from-consul.md#if-the-data-uses-features-that-disco-lacks"
+#define PAGE_HUBS \
+	"docs/reference/ports.md#clients-that-reach-only-the-servers"
 #define PAGE_IDENTITY	"docs/guides/operate.md"
 #define PAGE_IMPORT \
 	"docs/guides/migrate-from-consul.md#if-doctor-reports-import-doubts"

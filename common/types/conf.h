@@ -113,6 +113,7 @@ SCHEMA_DECLARE(conf_pool, CONF_POOL)
 	F(T, DUR, , reconnect_timeout_wan, "reconnect_timeout_wan", 0, NULL) \
 	F(T, STRS, , wan_allowed_cidrs, "wan_allowed_cidrs", 0, NULL)	\
 	F(T, UINT, , max_members, "max_members", 0, NULL)		\
+	F(T, BOOL, , through_servers, "through_servers", 0, NULL)	\
 	F(T, BOOL, , disable_coordinates, "disable_coordinates", 0, NULL)
 SCHEMA_DECLARE(conf_gossip, CONF_GOSSIP_)
 

@@ -24,6 +24,8 @@
 #define TAG_EXTERNAL_CHECKS	"external_checks"
 /* The same for a server and the network checks of shared instances. */
 #define TAG_SHARED_CHECKS	"shared_checks"
+/* An agent has this tag if it sets gossip_through_servers. */
+#define TAG_RELAY		"disco_relay"
 
 #define NOMAD_PREFIX		"_nomad-"	/* of the IDs that Nomad registers */
 

@@ -411,6 +411,7 @@ build_gossip(const struct build *b)
 	g->reconnect_timeout_wan = v_num(v, KEY_RECONNECT_WAN);
 	strs_copy(&g->wan_allowed_cidrs, &v->v[KEY_WAN_CIDRS].list);
 	g->max_members = (uint64_t)v_num(v, KEY_LIM_MEMBERS);
+	g->through_servers = v_bool(v, KEY_THROUGH_SERVERS);
 	g->disable_coordinates = v_bool(v, KEY_NO_COORDINATES);
 }
 

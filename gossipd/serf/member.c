@@ -8,6 +8,7 @@
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "gossipd/serf/serf_int.h"
+#include "gossipd/swim/reach.h"
 
 #define LEAVING_MS 60000	/* leaving takes no longer */
 #define RETRY_S 30	/* between two tries of a failed member */
@@ -86,6 +87,7 @@ member_erase(struct serf *s, struct serf_member *m)
 	set_status(s, m, MEMBER_NONE);
 	s->ops.member(s->arg, SERF_REAPED, m);
 	serf_coord_forget(s, m->id->num);
+	reach_forget(s->swim, m->id->num);
 	if (s->notes != NULL)
 		notes_forget(s->notes, ident_name_span(m->id));
 	node_ids_set(&s->node_ids, m->id->num, span_of(NULL, 0));

@@ -12,6 +12,7 @@
 
 #include "common/codec/regex.h"
 #include "gossipd/serf/serf_int.h"
+#include "gossipd/swim/hub.h"
 
 #define RELAY_VSN	5	/* from this pmax on members relay */
 #define RELAY_MAX	5	/* relays of one answer: the most that agents
@@ -184,13 +185,17 @@ static void
 relay_response(struct serf *s, const struct sf_query *q,
     const struct gaddr *to, const struct wbuf *response)
 {
-	struct ident	*via[RELAY_MAX];
+	struct ident	*via[HUB_HELPERS + RELAY_MAX];
 	struct wbuf	 dest, w;
 	struct sf_dest	 d = { .ip = gaddr_ip(to), .port = to->port };
 	struct sf_relay	 relay = { .name = q->src_node };
 	size_t		 i, n = q->relay < RELAY_MAX ? q->relay : RELAY_MAX;
+	size_t		 hubs = hub_pick(s->swim,
+			    idents_find(s->idents, q->src_node), HUB_HELPERS, via);
 
-	if (n == 0 || serf_count_all(s) < n + 1)
+	if (serf_count_all(s) < n + 1)
+		n = 0;
+	if (hubs + n == 0)
 		return;
 	wb_init(&dest, 0);
 	wb_init(&w, 0);
@@ -201,7 +206,7 @@ relay_response(struct serf *s, const struct sf_query *q,
 	body_encode(&sf_relay_body, &relay, &w);
 	wb_bytes(&w, response->p + 1, response->len - 1);
 	n = w.len - 1 > SERF_QUERY_MAX ? 0 :
-	    swim_random_alive(s->swim, n, via);
+	    hubs + swim_random_alive(s->swim, n, via + hubs);
 	for (i = 0; i < n; i++)
 		if (via[i]->vsn[VSN_PMAX] >= RELAY_VSN)
 			swim_send(s->swim, &via[i]->addr, w.p, w.len);

@@ -119,9 +119,12 @@ round_end(struct swim *s, uint64_t now, struct path *p)
 	 */
 	bool	only_tcp = p->tcp_acked && s->pings != p->pings_before;
 
+	p->reached |= p->udp_acked || p->tcp_acked;
 	if (!p->udp_acked && !only_tcp) {
 		p->streak = 0;
-		return ++p->silent < PATH_ROUNDS;
+		if (++p->silent == PATH_ROUNDS && !p->reached)
+			reach_blocked(s, p->result.id->num);
+		return p->silent < PATH_ROUNDS;
 	}
 	p->silent = 0;
 	if (!p->udp_acked) {
@@ -203,6 +206,9 @@ swim_path_probed(struct swim *s, struct ident *id, bool by_udp)
 	s->unanswered = 0;
 	if (s->paths == NULL || (by_udp && s->probes++ % PROBES_PER_CHECK != 0))
 		return;
+	/* Two spokes need no path, and their checks would displace others. */
+	if (!by_udp && hub_is_between(s, id->num))
+		return;
 	for (i = 0; i < PATHS_MAX; i++) {
 		if (s->paths[i].result.id == NULL)
 			unused = &s->paths[i];
@@ -211,7 +217,8 @@ swim_path_probed(struct swim *s, struct ident *id, bool by_udp)
 	}
 	if (unused != NULL)
 		*unused = (struct path){ .result.id = ident_ref(id), .rest = 1,
-		    .pings_before = s->pings, .udp_acked = by_udp };
+		    .pings_before = s->pings, .udp_acked = by_udp,
+		    .reached = by_udp };
 }
 
 /*

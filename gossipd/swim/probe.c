@@ -107,11 +107,11 @@ accusation(struct swim *s, const struct sview *v)
 }
 
 void
-swim_accuse(struct swim *s, const struct sview *v)
+swim_accuse(struct swim *s, const struct sview *v, const struct gaddr *to)
 {
 	struct wbuf	*w = accusation(s, v);
 
-	swim_send(s, &v->id->addr, w->p, w->len);
+	swim_send(s, to, w->p, w->len);
 }
 
 /* Pings a suspect and accuses it in the same packet, so that it can refute. */
@@ -169,37 +169,51 @@ probe_start(struct swim *s, uint64_t now)
 static bool
 want_relay(struct swim *s, const struct sview *v, uint64_t now)
 {
+	for (unsigned i = 0; i < s->probe.relays && i < PROBE_VIA; i++)
+		if (s->probe.via[i] == v->id)
+			return false;
 	return swim_want_alive(s, v, now) && v->id->num != s->probe.id->num;
+}
+
+static void
+request_ping(struct swim *s, struct ident *helper, bool nack)
+{
+	struct probe		*p = &s->probe;
+	struct ml_indirect	 m = {
+		.nack = nack && helper->vsn[VSN_PMAX] >= VSN_NACK,
+		.node = ident_name_span(p->id), .seq = p->seq,
+		.target = gaddr_ip(&p->id->addr), .port = p->id->addr.port,
+		.src_addr = gaddr_ip(&s->self->addr),
+		.src_node = ident_name_span(s->self),
+		.src_port = s->self->addr.port
+	};
+
+	if (p->relays < PROBE_VIA)
+		p->via[p->relays] = ident_ref(helper);
+	p->relays++;
+	p->want_nacks += m.nack;
+	body_encode(&ml_indirect_body, &m, swim_msg(s, ML_INDIRECT));
+	swim_send_filled(s, &helper->addr);
 }
 
 /* No direct ack came: asks others to ping the member, and tries TCP. */
 static void
 probe_indirect(struct swim *s, uint64_t now)
 {
-	struct probe		*p = &s->probe;
-	struct sview		*v[16];
-	struct ml_indirect	 m;
-	size_t			 i, n = s->conf.indirect;
+	struct probe	*p = &s->probe;
+	struct ident	*hub[HUB_HELPERS];
+	struct sview	*v[16];
+	size_t		 i, n = hub_pick(s, p->id->num, HUB_HELPERS, hub);
 
 	p->phase = PROBE_INDIRECT;
+	if (n > 0)
+		p->until += hub_probe_grace_ns(s);
+	for (i = 0; i < n; i++)
+		request_ping(s, hub[i], true);
+	n = s->conf.indirect;
 	n = swim_random(s, n < NELEM(v) ? n : NELEM(v), v, want_relay, now);
-	for (i = 0; i < n; i++) {
-		memset(&m, 0, sizeof(m));
-		m.nack = v[i]->id->vsn[VSN_PMAX] >= VSN_NACK;
-		m.node = ident_name_span(p->id);
-		m.target = gaddr_ip(&p->id->addr);
-		m.port = p->id->addr.port;
-		m.seq = p->seq;
-		m.src_addr = gaddr_ip(&s->self->addr);
-		m.src_node = ident_name_span(s->self);
-		m.src_port = s->self->addr.port;
-		if (p->relays < PROBE_VIA)
-			p->via[p->relays] = ident_ref(v[i]->id);
-		p->relays++;
-		p->want_nacks += m.nack;
-		body_encode(&ml_indirect_body, &m, swim_msg(s, ML_INDIRECT));
-		swim_send_filled(s, &v[i]->id->addr);
-	}
+	for (i = 0; i < n; i++)
+		request_ping(s, v[i]->id, !hub_is_between(s, v[i]->id->num));
 	if (p->id->vsn[VSN_PMAX] >= VSN_TCP_PING)
 		s->ops.tcp_ping(s->arg, p->id, p->seq, p->until);
 }
@@ -242,8 +256,13 @@ probe_fail(struct swim *s, uint64_t now)
 	if (p->tcp_acked) {
 		swim_tell(s, now, SWIM_WARN, "member %s: answers by TCP but "
 		    "not by UDP: is UDP blocked?", ident_name(p->id));
+		reach_probed(s, p->id->num, true);
 		swim_path_probed(s, p->id, false);
 		probe_end(s, now, -1);
+		return;
+	}
+	if (hub_probe_is_inconclusive(s)) {
+		probe_end(s, now, 0);
 		return;
 	}
 	if (p->want_nacks > 0)
@@ -392,16 +411,18 @@ swim_on_indirect(struct swim *s, uint64_t now, const struct gaddr *from,
 	 * help to scan a network.
 	 */
 	if (target.len == 0 || (!known && !to.member) ||
-	    s->nrelays >= (to.member ? RELAYS_MAX : RELAYS_MAX / 2) ||
+	    s->nrelays >= (to.member ? hub_relays_max(s) : RELAYS_MAX / 2) ||
 	    !take_answer(s, now, to.member))
 		return;
 	y = xcalloc(1, sizeof(*y));
+	y->target = known ? idents_find(s->idents, m.node) : IDENT_NONE;
+	y->requester = idents_find(s->idents, m.src_node);
 	y->seq = ++s->seq;
 	y->their_seq = m.seq;
 	y->to = to.at;
 	y->member = to.member;
 	y->nack = m.nack;
-	y->until = now + s->conf.probe_timeout_ns;
+	y->until = now + s->conf.probe_timeout_ns + hub_probe_grace_ns(s);
 	y->nack_at = now + NACK_AFTER(s->conf.probe_timeout_ns);
 	TAILQ_INSERT_TAIL(&s->relays, y, link);
 	s->nrelays++;
@@ -434,6 +455,8 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 		    s->ops.ack_read != NULL)
 			s->ops.ack_read(s->arg, p->id, now - p->start,
 			    ack.payload);
+		reach_probed(s, p->id->num, p->phase == PROBE_DIRECT ||
+		    gaddr_same(s->from, &p->id->addr));
 		swim_path_probed(s, p->id, p->phase == PROBE_DIRECT);
 		probe_end(s, now, -1);
 		return;
@@ -448,6 +471,8 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 		to.at = y->to;
 		to.member = y->member;
 		send_ack(s, &to, &(struct ml_ack){ .seq = y->their_seq });
+		if (y->member)
+			reach_relayed(s, y->target, y->requester);
 	}
 	relay_drop(s, y);
 }
@@ -501,6 +526,8 @@ swim_probe_tick(struct swim *s, uint64_t now)
 	if (s->probe_at <= now)
 		s->probe_at = now + s->conf.probe_interval_ns;
 	swim_path_tick(s, now);
+	reach_tick(s);
+	hub_tick(s);
 	if (p->phase == PROBE_IDLE)
 		probe_start(s, now);
 }

@@ -29,8 +29,8 @@ take_broadcasts(struct swim *s, size_t used)
 	used += COMPOUND_HEAD + s->conf.overhead;
 	if (used < room && !bcast_empty(s->bcast))
 		bcast_take(s->bcast, swim_retransmit_limit(
-		    s->conf.retransmit_mult, swim_size(s)), room - used,
-		    &s->parts);
+		    s->conf.retransmit_mult, swim_size(s)) +
+		    hub_retransmits(s), room - used, &s->parts);
 }
 
 static void
@@ -163,18 +163,26 @@ swim_random(struct swim *s, size_t k, struct sview **out,
 	return n;
 }
 
+static void
+gossip_to(struct swim *s, const struct ident *id)
+{
+	compound_reset(&s->parts);
+	take_broadcasts(s, 0);
+	if (s->parts.n > 0)
+		send_parts(s, &id->addr, id->vsn[VSN_PMAX] >= 5);
+}
+
 void
 swim_gossip(struct swim *s, uint64_t now)
 {
+	struct ident	*first[HUB_FANOUT_MAX];
 	struct sview	*v[16];
-	size_t		 i, n = s->conf.gossip_nodes;
+	size_t		 i, n = hub_gossip_targets(s, first);
 
+	for (i = 0; i < n; i++)
+		gossip_to(s, first[i]);
+	n = s->conf.gossip_nodes;
 	n = swim_random(s, n < NELEM(v) ? n : NELEM(v), v, want_gossip, now);
-	for (i = 0; i < n; i++) {
-		compound_reset(&s->parts);
-		take_broadcasts(s, 0);
-		if (s->parts.n == 0)
-			return;
-		send_parts(s, &v[i]->id->addr, v[i]->id->vsn[VSN_PMAX] >= 5);
-	}
+	for (i = 0; i < n; i++)
+		gossip_to(s, v[i]->id);
 }

@@ -137,19 +137,22 @@ take_correction_for(struct swim *s, uint64_t now, const struct gaddr *at)
 
 /*
  * Sends the refutation directly to the accuser, also when it repeats an
- * accusation that was refuted before.
+ * accusation that was refuted before.  A hub does so for every member.
  */
 static void
-correct_accuser(struct swim *s, uint64_t now, const struct sview *self,
+correct_accuser(struct swim *s, uint64_t now, const struct sview *accused,
     const struct ml_claim *c)
 {
-	const struct sview	*v = swim_view(s, c->from);
+	const struct sview	*v;
 	struct wbuf		*w;
 
-	if (s->leaving || v == NULL || v == self ||
+	if (accused->id != s->self &&
+	    (!hub_is_hub(s) || accused->state != SWIM_ALIVE))
+		return;
+	if (s->leaving || (v = swim_view(s, c->from)) == NULL || v == accused ||
 	    !take_correction_for(s, now, &v->id->addr))
 		return;
-	w = swim_alive_msg(s, self);
+	w = swim_alive_msg(s, accused);
 	swim_send(s, &v->id->addr, w->p, w->len);
 }
 
@@ -215,6 +218,7 @@ alive_apply(struct swim *s, uint64_t now, struct sview *v,
 	note_alive(s, now, v);
 	swim_observe(s, METRIC_MSG_ALIVE, 1);
 	swim_set_state(s, now, v, SWIM_ALIVE);
+	hub_member_changed(s, v);
 	if (old == SWIM_DEAD || old == SWIM_LEFT)
 		s->ops.changed(s->arg, SWIM_JOIN, id);
 	else if (id != before)
@@ -355,8 +359,7 @@ swim_suspect(struct swim *s, uint64_t now, const struct ml_claim *c,
 	if (v == NULL || c->inc > INC_MAX)
 		return;
 	if (c->inc < v->inc) {
-		if (v->id == s->self)
-			correct_accuser(s, now, v, c);
+		correct_accuser(s, now, v, c);
 		return;
 	}
 	if (v->state == SWIM_SUSPECT && c->inc > v->inc && s->conf.second_look)
@@ -415,8 +418,7 @@ swim_dead(struct swim *s, uint64_t now, const struct ml_claim *c,
 		return;
 	self = v->id == s->self;
 	if (c->inc < v->inc) {
-		if (self)
-			correct_accuser(s, now, v, c);
+		correct_accuser(s, now, v, c);
 		return;
 	}
 	if (self && !s->leaving) {
@@ -438,6 +440,7 @@ swim_dead(struct swim *s, uint64_t now, const struct ml_claim *c,
 	v->inc = c->inc;
 	swim_observe(s, METRIC_MSG_DEAD, 1);
 	swim_set_state(s, now, v, left ? SWIM_LEFT : SWIM_DEAD);
+	hub_member_changed(s, v);
 	s->ops.changed(s->arg, SWIM_LEAVE, v->id);
 }
 
@@ -472,7 +475,7 @@ swim_on_claim(struct swim *s, uint64_t now, enum ml_type type, struct rbuf *r)
 		rb_fail(r, "bad name");
 	if (!rb_ok(r))
 		return;
-	if (type == ML_SUSPECT)
+	if (type == ML_SUSPECT || hub_doubts_death(s, now, &c))
 		swim_suspect(s, now, &c, NULL);
 	else
 		swim_dead(s, now, &c, NULL);

@@ -16,7 +16,6 @@
  * Before a suspect is declared dead it is asked up to ASK_MAX times,
  * ASK_EVERY_NS apart.
  */
-#define ASKS_PER_S	16	/* by this node */
 #define ASKERS		32	/* members that ask, where all suspect it */
 #define ASK_MAX		3u
 #define ASK_EVERY_NS(s)	(2 * (s)->conf.probe_timeout_ns)
@@ -158,7 +157,7 @@ ask(struct swim *s, uint64_t now, struct suspicion *x)
 	RB_INSERT(due_tree, &s->dues, x);
 	/* Limited: when half of the cluster is gone nobody would answer. */
 	if (v != NULL && rate_take(&s->asks, now, ASKS_PER_S))
-		swim_accuse(s, v);
+		swim_accuse(s, v, &v->id->addr);
 }
 
 void
@@ -194,7 +193,7 @@ suspicion_confirm(struct swim *s, struct suspicion *x, struct span from)
 	uint64_t	hash = hash_bytes(from.p, from.n, 0);
 	unsigned	i;
 
-	if (x->n >= x->k)
+	if (x->n >= x->k || x->delays > 0)
 		return false;
 	for (i = 0; i <= x->n; i++)
 		if (x->from[i] == hash)
@@ -203,10 +202,10 @@ suspicion_confirm(struct swim *s, struct suspicion *x, struct span from)
 	add_who(s, x, from);
 	/*
 	 * Now all members suspect it.  If all asked they would fill the socket
-	 * of a slow suspect, so about ASKERS of them do.
+	 * of a slow suspect, so about ASKERS of them do, and the hubs.
 	 */
-	if (x->n == x->k && rng_below(&s->rng, (uint32_t)swim_size(s)) >=
-	    ASKERS)
+	if (x->n == x->k && !hub_is_hub(s) &&
+	    rng_below(&s->rng, (uint32_t)swim_size(s)) >= ASKERS)
 		x->asked = ASK_MAX;
 	RB_REMOVE(due_tree, &s->dues, x);
 	x->fire = x->start +
@@ -221,13 +220,24 @@ suspicion_hurry(struct swim *s, uint32_t num)
 {
 	struct suspicion	*x = suspicion_find(s, num);
 
-	if (x == NULL || x->n == x->k)
+	if (x == NULL || x->n == x->k || x->delays > 0)
 		return;
 	RB_REMOVE(due_tree, &s->dues, x);
 	x->n = x->k;
 	x->fire = x->start + x->min_ns;
 	set_due(s, x);
 	RB_INSERT(due_tree, &s->dues, x);
+}
+
+/* Returns true if the suspect gets another probe interval. */
+static bool
+delay(struct swim *s, uint64_t now, struct suspicion *x)
+{
+	/* A state exchange can end the suspicion, so x is changed first. */
+	RB_REMOVE(due_tree, &s->dues, x);
+	x->due = x->fire = now + s->conf.probe_interval_ns;
+	RB_INSERT(due_tree, &s->dues, x);
+	return hub_delays_death(s, now, swim_view_at(s, x->num), &x->delays);
 }
 
 static void
@@ -241,6 +251,8 @@ suspicion_fire(struct swim *s, uint64_t now, struct suspicion *x)
 		suspicion_drop(s, x);
 		return;
 	}
+	if (delay(s, now, x))
+		return;
 	(void)snprintf(why, sizeof(why), "not refuted in %llu ms, %u of %u "
 	    "confirmations, suspected by %s; local health %u",
 	    (unsigned long long)((now - x->start) / NS_PER_MS), x->n, x->k,

@@ -128,6 +128,8 @@ swim_new(const struct swim_conf *conf, struct idents *idents,
 	s->idents = idents;
 	rng_seed(&s->rng, seed);
 	s->bcast = bcast_new();
+	s->hubs = hubs_new();
+	s->reach = reach_new();
 	if (conf->wall_ms != NULL)
 		s->paths = xcalloc(PATHS_MAX, sizeof(*s->paths));
 	RB_INIT(&s->suspects);
@@ -156,6 +158,8 @@ swim_free(struct swim *s)
 	free(s->view);
 	free(s->list);
 	free(s->claim);
+	free(s->hubs);
+	reach_free(s->reach);
 	bcast_free(s->bcast);
 	wb_free(&s->msg);
 	wb_free(&s->packet);
@@ -218,7 +222,7 @@ swim_long_gone(const struct swim *s, const struct sview *v, uint64_t now)
 static bool
 may_forget(const struct swim *s, const struct sview *v, uint64_t now)
 {
-	if (v->id == s->self || !swim_long_gone(s, v, now))
+	if (v->id == s->self || !swim_long_gone(s, v, now) || hub_keeps(s, v))
 		return false;
 	return v->state == SWIM_DEAD || (v->state == SWIM_LEFT &&
 	    (s->nleft > LEFT_MAX ||
@@ -270,6 +274,7 @@ view_remove(struct swim *s, uint32_t at)
 	struct sview	*v = &s->view[s->list[at]];
 
 	bcast_forget(s->bcast, v->id->num);
+	hub_member_removed(s, v->id->num);
 	s->nleft -= v->state == SWIM_LEFT;
 	s->list[at] = s->list[--s->n];
 	ident_unref(s->idents, v->id);
@@ -339,6 +344,8 @@ swim_set_state(struct swim *s, uint64_t now, struct sview *v,
 		s->nleft += st == SWIM_LEFT;
 		s->nleft -= v->state == SWIM_LEFT;
 	}
+	if (st == SWIM_SUSPECT || st == SWIM_DEAD)
+		reach_accused(s, v->id->num, st);
 	v->state = st & 3;
 	v->since = tick_of(now);
 }
@@ -487,11 +494,19 @@ gossip_timed(struct swim *s, uint64_t now)
 		    (double)(s->meter->clock_ns() - start) / NS_PER_MS);
 }
 
+static void
+start_pushpull(struct swim *s)
+{
+	struct ident	*id;
+
+	if ((hub_is_spoke(s) && hub_pick(s, IDENT_NONE, 1, &id) == 1) ||
+	    swim_random_alive(s, 1, &id) == 1)
+		s->ops.pushpull(s->arg, id);
+}
+
 void
 swim_tick(struct swim *s, uint64_t now)
 {
-	struct sview	*v;
-
 	if (s->self == NULL)
 		return;
 	if (s->conf.stall_ns > 0 && s->due != SWIM_NEVER && now > s->due &&
@@ -508,8 +523,7 @@ swim_tick(struct swim *s, uint64_t now)
 	if (now >= s->pushpull_at) {
 		s->pushpull_at = now + swim_pushpull_scale(
 		    s->conf.pushpull_interval_ns, swim_size(s));
-		if (swim_random(s, 1, &v, swim_want_alive, now) == 1)
-			s->ops.pushpull(s->arg, v->id);
+		start_pushpull(s);
 	}
 }
 

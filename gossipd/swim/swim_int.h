@@ -8,6 +8,8 @@
  *	claim.c		members that are said to be at another address
  *	probe.c		pings and their answers
  *	path.c		checks of the network path to a member
+ *	reach.c		records of who reaches a member
+ *	hub.c		the rules for gossip through servers
  *	sync.c		push/pull: the exchange of the full state
  */
 #ifndef GOSSIPD_SWIM_SWIM_INT_H
@@ -18,12 +20,15 @@
 
 #include "common/base/duration.h"
 #include "common/base/rng.h"
+#include "gossipd/swim/hub.h"
 #include "gossipd/swim/packet.h"
 #include "gossipd/swim/path.h"
+#include "gossipd/swim/reach.h"
 #include "gossipd/swim/swim.h"
 
 #define SUSPICION_K_MAX	16	/* confirmations that shorten it */
 #define RELAYS_MAX	256	/* indirect pings that we carry out */
+#define ASKS_PER_S	16	/* repeated accusations by this node */
 #define PROBE_VIA	8	/* helpers of a probe that are logged */
 #define CLAIMS_MAX	64	/* members said to be elsewhere */
 
@@ -46,6 +51,7 @@ struct suspicion {
 	uint64_t		 min_ns, max_ns, start, fire;
 	uint64_t		 due;		/* fire, or next question */
 	unsigned		 asked;
+	unsigned		 delays;	/* see hub_delays_death() */
 	char			*who;		/* names of accusers, to log */
 	uint64_t		 from[];	/* hashes of accusers; k + 1 */
 };
@@ -56,6 +62,7 @@ RB_HEAD(due_tree, suspicion);
 struct relay {
 	TAILQ_ENTRY(relay)	 link;
 	uint32_t		 seq, their_seq;
+	uint32_t		 target, requester; /* numbers, or IDENT_NONE */
 	struct gaddr		 to;
 	bool			 member;	/* `to` is a member's */
 	bool			 nack;
@@ -95,6 +102,7 @@ struct path {
 	bool			 large_sent, full_sent;
 	bool			 udp_acked, large_acked, tcp_acked;
 	bool			 full_acked;
+	bool			 reached;	/* directly, at least once */
 };
 
 struct swim {
@@ -112,8 +120,8 @@ struct swim {
 	uint8_t			*behind;	/* bits by number, or NULL */
 
 	struct sview		*view;
-	uint32_t		 nview;
 	uint32_t		*list;		/* numbers, as probed */
+	uint32_t		 nview;
 	uint32_t		 n, cap, next;
 	size_t			 nalive, nsuspect, nleft; /* without self */
 	uint64_t		 overflows;	/* members without room */
@@ -126,11 +134,13 @@ struct swim {
 	struct address_claim	*claim;		/* CLAIMS_MAX, or NULL */
 	size_t			 nclaims;
 	uint64_t		 claims_at;
-	TAILQ_HEAD(, relay)	 relays;
-	unsigned		 nrelays;
+	struct hubs		*hubs;
+	struct reach		*reach;
 	struct probe		 probe;
 	struct path		*paths;		/* PATHS_MAX, or NULL */
 	uint64_t		 pings;		/* received */
+	TAILQ_HEAD(, relay)	 relays;
+	unsigned		 nrelays;
 	unsigned		 unprobed;	/* intervals since the last */
 	unsigned		 probes;	/* that succeeded at once */
 	unsigned		 unanswered;	/* intervals since any did */
@@ -222,8 +232,8 @@ bool swim_claim_note(struct swim *, uint64_t now, const struct sview *,
 void swim_claim_tick(struct swim *, uint64_t now);
 uint64_t swim_claim_next(const struct swim *);
 
-/* probe.c: tells a suspect directly that this node suspects it. */
-void swim_accuse(struct swim *, const struct sview *);
+/* probe.c: sends this node's suspicion of a member to that address. */
+void swim_accuse(struct swim *, const struct sview *, const struct gaddr *);
 
 /* suspect.c */
 struct suspicion *suspicion_find(struct swim *, uint32_t num);

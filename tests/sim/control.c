@@ -205,6 +205,8 @@ const struct control controls[] = {
 	    "one link stays cut" },
 	{ "forged-failure", INV_WRONGED, 20, wronged_conf, wronged_run,
 	    "one that runs is said to be dead" },
+	{ "forged-hub", INV_WRONGED, 50, hubs_conf_without_key,
+	    hubs_run_isolated, "isolated clients, and no server relays" },
 	{ "forged-notes", INV_NOTES, 20, notes_conf, notes_run,
 	    "an old note in the name of its author" },
 	{ "forged-duplicate", INV_DUPLICATE, 20, NULL, duplicate_run,

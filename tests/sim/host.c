@@ -14,6 +14,7 @@
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/schema/schema.h"
+#include "common/types/names.h"
 #include "gossipd/consul.h"
 #include "gossipd/swim/tags.h"
 #include "tests/sim/sim.h"
@@ -122,20 +123,23 @@ sim_name_of(const struct sim *s, const struct ident *id)
 	return id->num < s->nby_num ? s->by_num[id->num] : NOBODY;
 }
 
-/* Tags of a client agent. */
+/* Tags of an agent. */
 static void
-tags(uint32_t name, unsigned revision, struct wbuf *w)
+tags(const struct host *h, unsigned revision, struct wbuf *w)
 {
 	struct conf_agent	a = { 0 };
 	struct strmap		map = { .set = true };
 	char			dc[] = "dc1", id[48], rev[16];
 
 	(void)snprintf(id, sizeof(id),
-	    "%08x-5a71-4c1e-9d0a-b2c3d4e5f607", name);
+	    "%08x-5a71-4c1e-9d0a-b2c3d4e5f607", h->name);
 	(void)snprintf(rev, sizeof(rev), "%u", revision);
 	a.datacenter = dc;
 	a.node_id = id;
+	a.server = h->index < h->sim->conf.servers;
 	consul_tags(&a, &map);
+	if (a.server && h->sim->conf.through_servers)
+		strmap_put(&map, TAG_RELAY, "1");
 	if (revision > 0)
 		strmap_put(&map, "revision", rev);
 	tags_encode(&map, w);
@@ -154,12 +158,13 @@ host_start(struct host *h, uint32_t name)
 	h->joined = h->leaving = h->left = h->mute = false;
 	h->timer_at = SWIM_NEVER;
 	h->disturbed_at = s->now;
+	s->conf.serf.ring = h->ring;
 	h->serf = serf_new(&s->conf.serf, s->idents, &net_ops, h,
 	    s->conf.seed * 1000003 + (uint64_t)h->life * 100003 + h->index);
 	s->nup++;
 	sim_name(name, text);
 	wb_init(&meta, 0);
-	tags(name, 0, &meta);
+	tags(h, 0, &meta);
 	check_started(h);
 	serf_start(h->serf, host_clock(h), span_str(text), &h->addr,
 	    span_of(meta.p, meta.len), consul_vsn);
@@ -223,7 +228,7 @@ host_retag(struct host *h, unsigned revision)
 	struct wbuf	meta;
 
 	wb_init(&meta, 0);
-	tags(h->name, revision, &meta);
+	tags(h, revision, &meta);
 	swim_set_meta(serf_swim(h->serf), host_clock(h),
 	    span_of(meta.p, meta.len));
 	wb_free(&meta);
@@ -256,7 +261,7 @@ host_inject(struct host *h, enum ml_type type, const struct body *b,
 	host_settle(h);
 }
 
-/* Through any host that is up and has been let in. */
+/* Through a server, or else any host that is up and has been let in. */
 static void
 try_join(struct host *h)
 {
@@ -268,7 +273,8 @@ try_join(struct host *h)
 		return;
 	/* One that has not joined itself would make an island. */
 	for (tries = 0; tries < JOIN_TRIES; tries++) {
-		to = &s->host[sim_random_up(s)];
+		to = &s->host[s->conf.servers > 0 ?
+		    rng_below(&s->rng, s->conf.servers) : sim_random_up(s)];
 		if (to->joined) {
 			net_ask(h, to, true);
 			break;
@@ -504,11 +510,11 @@ sim_new(const struct sim_conf *conf)
 		s->truth[i].num = IDENT_NONE;
 	for (i = 0; i < s->n; i++)
 		host_init(s, i);
-	if (conf->sealed) {
-		s->ring = keyring_new();
-		(void)keyring_add(s->ring, key, sizeof(key));
+	for (i = 0; conf->sealed && i < s->n; i++) {
+		s->host[i].ring = keyring_new();
+		(void)keyring_add(s->host[i].ring, key, sizeof(key));
 	}
-	layers_init(&s->layers, s->ring);
+	layers_init(&s->layers, s->host[0].ring);
 	if (conf->sealed)
 		s->conf.serf.swim.overhead = layers_overhead(&s->layers);
 	wb_init(&s->sealed, 0);
@@ -544,11 +550,11 @@ sim_free(struct sim *s)
 		items_clear(&s->host[i].outbox);
 		free(s->host[i].shadow);
 		free(s->host[i].tomb);
+		keyring_free(s->host[i].ring);
 	}
 	for (i = 0; i < s->nnames; i++)
 		truth_free(s, &s->truth[i]);
 	layers_clear(&s->layers);
-	keyring_free(s->ring);
 	wb_free(&s->sealed);
 	idents_free(s->idents);
 	free(s->host);

@@ -91,6 +91,27 @@ host_hears(const struct host *a, const struct host *b)
 	return a->part == b->part;
 }
 
+static bool
+is_closed(const struct host *h, const struct host *server)
+{
+	return server->index < h->sim->conf.servers &&
+	    (h->closed >> server->index & 1) != 0;
+}
+
+/* Unlike a cut, a firewall is no excuse for reporting a member as failed. */
+static bool
+reaches(const struct host *a, const struct host *b)
+{
+	return host_hears(a, b) && !is_closed(a, b) && !is_closed(b, a) &&
+	    (a->team == b->team || a->team == 0 || b->team == 0);
+}
+
+static bool
+link_loses(struct host *h)
+{
+	return h->loss > 0 && rng_double(&h->sim->rng) < h->loss;
+}
+
 static struct item *
 item_new(enum item_kind kind, const struct host *from, const struct host *to,
     const void *p, size_t n)
@@ -116,6 +137,9 @@ post(struct item *x, struct sim *s, uint64_t after)
 		.kind = DUE_ITEM
 	};
 
+	/* The request on a stream follows a handshake. */
+	d.at += (s->host[x->from].delay_ns + s->host[x->to].delay_ns) *
+	    (x->kind == IT_ASK || x->kind == IT_PING ? 3 : 1);
 	heap_push(&s->heap, d);
 }
 
@@ -165,6 +189,7 @@ op_send(void *arg, const struct gaddr *addr, bool crc, const uint8_t *p,
 			nonce[i] = (uint8_t)r;
 		}
 		wb_reset(&s->sealed);
+		s->layers.ring = h->ring;
 		if (packet_seal(&s->layers, nonce, crc, p, n, &s->sealed) != 0)
 			violated(s, INV_QUEUE, "host %u made a message of %zu "
 			    "bytes that no packet holds", h->index, n);
@@ -175,7 +200,9 @@ op_send(void *arg, const struct gaddr *addr, bool crc, const uint8_t *p,
 		s->traffic.bytes += n + (crc ? CRC_BYTES : 0);
 	}
 	s->traffic.datagrams++;
-	if (to == NULL || !host_hears(h, to) || lost(s))
+	h->packets++;
+	if (to == NULL || !reaches(h, to) || lost(s) || link_loses(h) ||
+	    link_loses(to))
 		return;
 	go(h, item_new(IT_DATAGRAM, h, to, p, n), latency(s));
 }
@@ -187,7 +214,7 @@ op_tcp_ping(void *arg, const struct ident *id, uint32_t seq, uint64_t until)
 	struct item	*x;
 
 	stream_count(h->sim, 0);
-	if (to == NULL || !host_hears(h, to))
+	if (to == NULL || !reaches(h, to))
 		return;
 	x = item_new(IT_PING, h, to, NULL, 0);
 	x->seq = seq;
@@ -202,7 +229,7 @@ net_ask(struct host *h, struct host *to, bool join)
 	struct wbuf	 w;
 	struct item	*x;
 
-	if (!host_hears(h, to))
+	if (!reaches(h, to))
 		return;
 	wb_init(&w, 0);
 	swim_state_write(serf_swim(h->serf), join, false, &w);
@@ -265,6 +292,12 @@ op_notes(void *arg, struct span author)
 	check_notes(arg, author);
 }
 
+static bool
+op_sealed(void *arg)
+{
+	return ((struct host *)arg)->sim->conf.sealed;
+}
+
 static void
 op_left(void *arg)
 {
@@ -298,6 +331,7 @@ const struct serf_ops net_ops = {
 	.send = op_send, .tcp_ping = op_tcp_ping, .pushpull = op_pushpull,
 	.admit = op_admit, .member = op_member, .event = op_event,
 	.notes = op_notes, .left = op_left, .note = op_note,
+	.sealed = op_sealed,
 };
 
 /* ---- arrivals ---- */
@@ -344,6 +378,8 @@ on_datagram(struct host *h, const struct item *x)
 	struct arrival	 a = { h, &h->sim->host[x->from].addr };
 	const char	*why;
 
+	h->packets++;
+	h->sim->layers.ring = h->ring;
 	why = packet_open(&h->sim->layers, x->p, x->n, on_message, &a);
 	if (why != NULL)
 		violated(h->sim, INV_QUEUE, "host %u dropped a packet of "

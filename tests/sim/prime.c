@@ -49,6 +49,8 @@ lay_down(struct host *h, uint32_t n)
 		v->since = (now / TICK_NS) & 0x3fffffff;
 		v->inc = swim_incarnation(serf_swim(m->host[i].serf));
 		s->list[i] = num;
+		if (i < m->conf.servers)
+			hub_member_changed(s, v);
 		if (i != h->index)
 			s->ops.changed(s->arg, SWIM_JOIN, id);
 	}

@@ -8,6 +8,7 @@
  *	prime.c		thousands of hosts that know each other from the start
  *	check.c		what must hold at every step, and in the end
  *	scenario.c	runs that must end well
+ *	hubs.c		scenarios and figures: clients that reach only servers
  *	control.c	forgeries that the checks must notice
  *	watch.c		when who heard of something
  *	table.c		figures: propagation, detection, traffic
@@ -83,6 +84,12 @@ struct host {
 	uint64_t	 timer_at;	/* SWIM_NEVER: none */
 
 	uint32_t	 part;		/* hears those of the same */
+	uint32_t	 team;		/* reaches its own and team 0 */
+	uint32_t	 closed;	/* bits of servers that it cannot reach */
+	double		 loss;		/* of datagrams on its link */
+	uint64_t	 delay_ns;	/* of its link, in each direction */
+	uint64_t	 packets;	/* datagrams sent and received */
+	struct keyring	*ring;		/* if the run is sealed */
 	bool		 slow, joined, leaving, left;
 	bool		 mute;		/* a forgery: refutes nothing */
 	uint64_t	 blocked_until;	/* 0: runs */
@@ -139,6 +146,8 @@ const char *invariant_name(enum invariant);
 struct sim_conf {
 	uint64_t	 seed;
 	uint32_t	 hosts;
+	uint32_t	 servers;	/* the first hosts */
+	bool		 through_servers; /* they have that key */
 	uint64_t	 latency_ns;	/* median */
 	double		 sigma;		/* of its logarithm; 0: uniform to 2x */
 	double		 loss;
@@ -169,7 +178,6 @@ struct sim {
 	struct truth	*truth;		/* by name */
 	uint32_t	 nnames;
 	struct layers	 layers;
-	struct keyring	*ring;
 	struct wbuf	 sealed;
 	struct traffic	 traffic;
 	struct wrong	 wrong;
@@ -302,5 +310,16 @@ void table_crash(const struct table_opts *);
 void table_halves(const struct table_opts *);
 void table_traffic(const struct table_opts *);
 void table_slow(const struct table_opts *);
+
+/* hubs.c */
+void hubs_conf(struct sim_conf *);
+void hubs_conf_single(struct sim_conf *);
+void hubs_conf_sealed(struct sim_conf *);
+void hubs_conf_without_key(struct sim_conf *);
+void hubs_run_isolated(struct sim *);
+void hubs_run_teams(struct sim *);
+void hubs_run_distant(struct sim *);
+void hubs_run_keys(struct sim *);
+void table_hubs(const struct table_opts *);
 
 #endif
