@@ -142,14 +142,15 @@ date_text(int64_t s, char *buf, size_t len)
 
 static void
 check_times(const struct certs *c, X509 *x, const char *from,
-    struct strs *out)
+    struct strs *out, struct strs *soft)
 {
 	int64_t	 begins = seconds_of(X509_get0_notBefore(x));
 	int64_t	 ends = seconds_of(X509_get0_notAfter(x));
 	char	 when[64];
 
 	if (c->now_s < begins)
-		line(out, from, "not valid before %s; check this host's clock",
+		line(c->may_be_early ? soft : out, from,
+		    "not valid before %s; check this host's clock",
 		    date_text(begins, when, sizeof(when)));
 	else if (c->now_s > ends)
 		line(out, from, "expired at %s; renew it", date_text(ends,
@@ -299,7 +300,8 @@ check_own(const struct certs *c, STACK_OF(X509) *chain, STACK_OF(X509) *cas,
 	if (hard->n > before)
 		return;
 	if (!c->renews)
-		check_times(c, sk_X509_value(chain, 0), c->cert_from, out);
+		check_times(c, sk_X509_value(chain, 0), c->cert_from, out,
+		    soft);
 	check_leaf(c, sk_X509_value(chain, 0), hard, soft);
 	if (cas != NULL)
 		check_chain(c, chain, cas, out);
@@ -324,7 +326,7 @@ certs_check(const struct certs *c, struct strs *hard, struct strs *soft)
 		    c->cert_from);
 	if (cas != NULL && sk_X509_num(cas) == 1)
 		check_times(c, sk_X509_value(cas, 0), c->ca_from,
-		    c->uses_ca ? hard : soft);
+		    c->uses_ca ? hard : soft, soft);
 	if (chain != NULL)
 		check_own(c, chain, cas, hard, soft);
 	sk_X509_pop_free(cas, X509_free);

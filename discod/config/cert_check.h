@@ -28,6 +28,11 @@ struct certs {
 	 * name in it, and the certificates of peers. */
 	bool		 as_server, as_client, by_name, uses_ca;
 	bool		 for_rpc;	/* weak cryptography cannot be loaded */
+	/*
+	 * A certificate that is not valid yet is a soft fault.  At boot, the time
+	 * daemon may need the agent's DNS before it can set the clock.
+	 */
+	bool		 may_be_early;
 };
 
 /*

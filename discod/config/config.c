@@ -188,6 +188,26 @@ problems_text(const struct problems *p, char *err, size_t len)
 	}
 }
 
+/*
+ * A reload can fail because it keeps the old value of a key.  That comes first,
+ * because the other errors may tell the user to set the key.
+ */
+static void
+name_skipped_keys(const struct strs *keys, struct problems *p)
+{
+	struct strs errors = p->line;
+
+	if (errors.n == 0)
+		return;
+	p->line = (struct strs){ 0 };
+	for (size_t i = 0; i < keys->n; i++)
+		problem(p, NULL, "%s has changed, but a reload keeps its old "
+		    "value; restart the agent to apply it", keys->item[i]);
+	for (size_t i = 0; i < errors.n; i++)
+		strs_add(&p->line, errors.item[i]);
+	strs_clear(&errors);
+}
+
 /* Merges the sources into the values, and clears them. */
 static void
 apply_sources(const struct flags *f, struct sources *s, struct values *v,
@@ -388,8 +408,12 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 		values_keep_fixed(c->values, running->values, state,
 		    &c->warnings, &c->need_restart);
 	free(state);
-	if (p->line.n == 0)
+	c->may_be_early = running == NULL && f->what == FLAGS_RUN &&
+	    (f->service || c->secured);
+	if (p->line.n == 0) {
 		config_build(c->values, &d, env, c, p);
+		name_skipped_keys(&c->need_restart, p);
+	}
 	drop_founding_option(f, c);
 	defs_clear(&d);
 	if (p->line.n == 0 && c->secured) {
