@@ -178,8 +178,9 @@ void
 admission_new_check(struct agent *a, struct local_check *c)
 {
 	const struct claim	claim = { "check", c->chk.check_id,
-				    c->chk.service_name, NULL, c->token,
-				    c->source, c->inherited };
+				    c->chk.service_name, NULL,
+				    agent_check_token(a, c), c->source,
+				    c->inherited };
 
 	update(a, &c->admission, &claim);
 }

@@ -101,6 +101,22 @@ agent_token_of(const struct agent *a, const char *own)
 	    (char *)(uintptr_t)own;
 }
 
+/* Only an administrator of the node can have created either kind of check. */
+enum own_token
+agent_check_fallback(const struct local_check *c)
+{
+	return str_empty(c->chk.service_id) && (c->source == AGENT_FILE ||
+	    strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0) ?
+	    TOKEN_AGENT : TOKEN_DEFAULT;
+}
+
+char *
+agent_check_token(const struct agent *a, const struct local_check *c)
+{
+	return str_empty(c->token) ? agent_token(a, agent_check_fallback(c)) :
+	    c->token;
+}
+
 struct local_service *
 agent_service_any(struct agent *a, const char *id)
 {

@@ -270,6 +270,10 @@ RB_PROTOTYPE(local_checks, local_check, entry, local_check_cmp)
 char *agent_token(const struct agent *, enum own_token);
 /* That of a service or check, or else the default one. */
 char *agent_token_of(const struct agent *, const char *own);
+/* Returns which of the agent's tokens registers the check if it has none. */
+enum own_token agent_check_fallback(const struct local_check *);
+/* Returns the token that registers the check.  It is borrowed. */
+char *agent_check_token(const struct agent *, const struct local_check *);
 
 /* NULL for unknown and for deleted ones. */
 struct local_service *agent_service_find(struct agent *, const char *id);

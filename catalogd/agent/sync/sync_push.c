@@ -27,16 +27,6 @@
 #define BATCH_VALUES	(1u << 17)
 #define CHECK_VALUES	128
 
-/* A maintenance mode of the node without a token is the agent's own doing. */
-static char *
-check_token(const struct sync *s, const struct local_check *c)
-{
-	return str_empty(c->token) &&
-	    strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0 ?
-	    agent_token(s->agent, TOKEN_AGENT) :
-	    agent_token_of(s->agent, c->token);
-}
-
 static void
 request_node(const struct sync *s, struct register_request *r)
 {
@@ -225,7 +215,7 @@ push_check(struct sync *s, struct local_check *c)
 	push_begin(s, PUSH_CHECK, c->chk.check_id, c->gen, false);
 	request_node(s, &r);
 	r.check = &row;
-	r.token = check_token(s, c);
+	r.token = agent_check_token(s->agent, c);
 	r.cause.by = c->by;
 	if (!str_empty(c->chk.service_id) &&
 	    (l = agent_service_find(s->agent, c->chk.service_id)) != NULL)
@@ -315,7 +305,7 @@ sync_next(struct sync *s, uint64_t now)
 	fair_queue_end_turn(&u->item);
 	if (c != NULL && c->deleted)
 		push_deregister(s, PUSH_CHECK, c->chk.check_id,
-		    check_token(s, c), c->gen, c->by);
+		    agent_check_token(s->agent, c), c->gen, c->by);
 	else if (c != NULL)
 		push_check(s, c);
 	else if (l->deleted)
@@ -468,7 +458,7 @@ end_as_agent(struct sync *s)
 	if (!s->deregister || s->as_agent || (l == NULL && c == NULL))
 		return false;
 	own = l != NULL ? agent_token_of(s->agent, l->token) :
-	    check_token(s, c);
+	    agent_check_token(s->agent, c);
 	if (strcmp(own, token) == 0)
 		return false;
 	id = xstrdup(s->id);
@@ -514,6 +504,7 @@ refused(struct sync *s, const char *error, uint64_t now)
 		r.name = str_or(l->svc.service, s->id);
 	} else if (c != NULL) {
 		r.own = c->token;
+		r.or_else = agent_check_fallback(c);
 		r.container = c->source == AGENT_CONTAINER;
 		r.resource = str_empty(c->chk.service_name) ? ACL_NODE :
 		    ACL_SERVICE;
@@ -610,7 +601,7 @@ withdraw_instance(struct sync *s, struct local_check *c)
 
 	l = agent_service_find(a, c->chk.service_id);
 	if (l == NULL ||
-	    strcmp(agent_token_of(a, l->token), check_token(s, c)) != 0)
+	    strcmp(agent_token_of(a, l->token), agent_check_token(a, c)) != 0)
 		return false;
 	s->push = PUSH_WITHDRAWAL;
 	s->ops.call("Catalog.Deregister", &deregister_request_schema, &r,
