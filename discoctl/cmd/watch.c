@@ -35,6 +35,7 @@
 #include "discoctl/lib/api_json.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/https.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
 
 #define PLAN_MAX	(1u << 20)
@@ -319,6 +320,7 @@ follow(struct watcher *w)
 			if (!w->plan && !w->told)
 				return 1;
 			query_loop_failed(&w->loop);
+			installation_expire();
 			free(w->hash);
 			w->hash = NULL;
 			continue;

@@ -26,7 +26,7 @@
 #define UNIT_CHARS	"abcdefghijklmnopqrstuvwxyz" \
 			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@"
 
-static bool called_consul;
+static bool called_consul, searched;
 static char *const *arguments;
 
 void
@@ -255,10 +255,11 @@ installation_agent(void)
 {
 	static struct consul_agent agent;
 	static size_t count;
-	static bool searched;
 	struct strs dirs = { 0 };
 	struct ucred peer;
 
+	if (!searched)
+		count = 0;
 	if (!searched && !(has_listener(CONTROL_RUN_DIR, &peer) &&
 	    !is_named_consul(peer.pid)))
 		list_run_dirs(&dirs);
@@ -267,6 +268,12 @@ installation_agent(void)
 		count += examine(dirs.item[i], &agent);
 	strs_clear(&dirs);
 	return count == 1 ? &agent : NULL;
+}
+
+void
+installation_expire(void)
+{
+	searched = false;
 }
 
 /* ---- advice ---- */

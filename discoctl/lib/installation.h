@@ -39,6 +39,8 @@ void installation_init(const char *command, char *const *argv);
  * agent whose socket the caller may open.  The result is borrowed.
  */
 const struct consul_agent *installation_agent(void);
+/* Invalidates that result.  An agent's run directory changes at each start. */
+void installation_expire(void);
 
 /* Returns true if this host's agent runs, or would run, as "consul agent". */
 bool installation_is_consul(void);
