@@ -172,7 +172,7 @@ $(BUILD)/apid/page.o: $(patsubst %,$(BUILD)/%.gz,$(wildcard apid/page/*))
 $(BUILD)/apid/page.o: CFLAGS_apid = $(call embeds,apid/page/*)
 # The files that "discoctl manual" prints.  A tree without them builds too.
 MANUAL	 = $(sort $(wildcard docs/*.md docs/guides/*.md docs/reference/*.md \
-	   man/*.[578] monitoring/*))
+	   man/*.[578] monitoring/* systemd/*.service))
 $(BUILD)/discoctl/manual.gz: $(MANUAL)
 	@mkdir -p $(@D)
 	$(call say,GZIP,$@)
@@ -338,7 +338,8 @@ MAN	 = $(foreach m,$(wildcard man/*.[578]),$(MANDIR)/man$(subst .,,$(suffix $(m)
 INSTALLED = $(SBINDIR)/discod $(SBINDIR)/disco-move $(BINDIR)/discoctl $(BINDIR)/discocloud \
 	   $(DAEMONS:%=$(LIBEXECDIR)/%) $(MAN) \
 	   $(SYSCONFDIR)/init.d/disco $(SYSCONFDIR)/init.d/discod $(SYSCONFDIR)/logrotate.d/disco \
-	   $(UNITDIR)/disco.service $(UNITDIR)/discod.service \
+	   $(SYSCONFDIR)/insserv.conf.d/disco \
+	   $(UNITDIR)/disco.service $(UNITDIR)/discod.service $(UNITDIR)/disco-watch@.service \
 	   $(SYSUSERSDIR)/disco.conf $(TMPFILESDIR)/disco.conf $(SYSCTLDIR)/50-disco.conf \
 	   $(BASHCOMPDIR)/discoctl $(ZSHCOMPDIR)/_discoctl \
 	   $(SHAREDIR)/alerts.yml $(SHAREDIR)/dashboard.json
@@ -358,10 +359,13 @@ install: all
 	sed 's,^PATH=,&$(SBINDIR):,' rc.d/disco >$(BUILD)/disco.init
 	install -m 755 $(BUILD)/disco.init $(DESTDIR)$(SYSCONFDIR)/init.d/disco
 	ln -sf disco $(DESTDIR)$(SYSCONFDIR)/init.d/discod
+	install -m 644 rc.d/insserv $(DESTDIR)$(SYSCONFDIR)/insserv.conf.d/disco
 	install -m 644 rc.d/logrotate $(DESTDIR)$(SYSCONFDIR)/logrotate.d/disco
 	sed 's,^ExecStart=,&$(SBINDIR)/,; s,\(^ExecReload.* \)discod,\1$(SBINDIR)/discod,' systemd/disco.service >$(BUILD)/disco.service
 	install -m 644 $(BUILD)/disco.service $(DESTDIR)$(UNITDIR)/disco.service
 	ln -sf disco.service $(DESTDIR)$(UNITDIR)/discod.service
+	sed 's,=/usr/bin/,=$(BINDIR)/,' systemd/disco-watch@.service >$(DESTDIR)$(UNITDIR)/disco-watch@.service
+	chmod 644 $(DESTDIR)$(UNITDIR)/disco-watch@.service
 	install -m 644 systemd/disco.sysusers $(DESTDIR)$(SYSUSERSDIR)/disco.conf
 	install -m 644 systemd/disco.tmpfiles $(DESTDIR)$(TMPFILESDIR)/disco.conf
 	install -m 644 systemd/disco.sysctl $(DESTDIR)$(SYSCTLDIR)/50-disco.conf

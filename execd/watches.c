@@ -92,9 +92,10 @@ flush_line(struct watch_run *w)
 	if (!w->all->unconfined && !w->hinted &&
 	    err_is_handler_failure(w->line)) {
 		log_warnx("watch %s: the handler is confined, which may or may "
-		    "not be why it failed; if it needs sudo or the permissions "
-		    "and environment of the agent's user, set confine_scripts "
-		    "to false%s", w->title,
+		    "not be why it failed; if it needs sudo, sends mail or "
+		    "writes to /etc, run it with disco-watch@.service; if it "
+		    "only needs the permissions and environment of the "
+		    "agent's user, set confine_scripts to false%s", w->title,
 		    str_empty(child_setup(w->all->daemon)->user) ? "" :
 		    ", but then all commands of the configuration files run "
 		    "as root");

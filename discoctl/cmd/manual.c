@@ -1,6 +1,7 @@
 /*
- * manual: prints the guides, the man pages, the alert rules and the dashboard.
- * They are part of the program, because many hosts have only that file.
+ * manual: prints the guides, the man pages, the units, the alert rules and the
+ * dashboard.  They are part of the program, because many hosts have only that
+ * file.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "common/base/advice.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/unit_file.h"
 #include "discoctl/lib/installation.h"
 
 /*
@@ -124,13 +126,15 @@ cmd_manual(struct ctl *c, int argc, char **argv)
 	files = unpack();
 	if ((text = find_page(files, name)) != NULL && anchor != NULL)
 		text = cut_section(text, anchor);
-	if (text != NULL)
+	status = name != NULL && text == NULL;
+	if (text != NULL && strstr(str_or(name, ""), ".service") != NULL)
+		status = unit_file_print(c->prog, name, text);
+	else if (text != NULL)
 		print_page(c, name, text);
 	else if (name != NULL)
 		fprintf(stderr, installation_format(
 		    "The manual has no page or section \"%s\"; run "
 		    "\"discoctl manual\" for a list of the pages\n"), argv[first]);
-	status = name != NULL && text == NULL;
 	free(files);
 	free(name);
 	return status;
