@@ -382,8 +382,9 @@ const struct command commands[] = {
 	  "Add a service to this host's configuration",
 	  "Reads the service's token from standard input, writes both to a "
 	  "file that only the agent can read, and waits until the catalog has "
-	  "the service. \"discoctl acl service-token\" on a server prints the "
-	  "token. Run it as root. Repeat it to change the service.",
+	  "the service. On a server, it gets the token itself. For other "
+	  "hosts, \"discoctl acl service-token\" on a server prints the token. "
+	  "Run it as root. Repeat it to change the service.",
 	  "discoctl services install -port=8080 -token-file=web.token web\n"
 	  "discoctl services install -port=8080 -upstream=api:9191 web\n",
 	  cmd_services_install },
@@ -1039,7 +1040,7 @@ const struct command commands[] = {
 	  cmd_completion },
 	{ "manual", TASK_OTHER, 0,
 	  "[PAGE[#SECTION]]",
-	  "Print the manual, the alert rules or the dashboard",
+	  "Print the manual, a systemd unit or the alert rules",
 	  "Prints a page of the manual, or one section of it. Without an "
 	  "argument, it lists the pages. The guides are in Markdown. To read "
 	  "a man page, pipe it to \"man -l -\".",

@@ -35,5 +35,10 @@ int cmd_translate_rules(struct ctl *, int, char **);
 
 /* Lets the token with this accessor ID look up.  Returns an exit status. */
 int acl_enable_dns(struct ctl *, const char *id);
+/*
+ * Returns the secret of the service's token, which it creates if necessary.  The
+ * caller frees it.  Returns NULL after printing an error.
+ */
+char *acl_service_token(struct ctl *, const char *service);
 
 #endif

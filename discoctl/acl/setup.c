@@ -206,12 +206,28 @@ ensure_service_token(struct ctl *c, const char *service, struct answer *token)
 	return rc;
 }
 
+char *
+acl_service_token(struct ctl *c, const char *service)
+{
+	struct answer	 token;
+	char		*secret = NULL;
+
+	if (ensure_service_token(c, service, &token) == -1)
+		return NULL;
+	if (strcmp(text_of(token.json, "SecretID"), "<hidden>") != 0)
+		secret = xstrdup(text_of(token.json, "SecretID"));
+	else
+		fprintf(stderr, "The token exists, but reading its secret "
+		    "requires acl:write\n");
+	answer_free(&token);
+	return secret;
+}
+
 int
 cmd_acl_service_token(struct ctl *c, int argc, char **argv)
 {
-	struct answer	 token;
-	const char	*secret;
-	int		 first, status;
+	char	*secret;
+	int	 first, status;
 
 	if ((first = options(c, NULL, argc, argv, &status)) == -1)
 		return status;
@@ -219,15 +235,9 @@ cmd_acl_service_token(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "Specify exactly one service name\n");
 		return 1;
 	}
-	if (ensure_service_token(c, argv[first], &token) == -1)
+	if ((secret = acl_service_token(c, argv[first])) == NULL)
 		return 1;
-	secret = text_of(token.json, "SecretID");
-	status = strcmp(secret, "<hidden>") == 0;
-	if (status == 0)
-		printf("%s\n", secret);
-	else
-		fprintf(stderr, "The token exists, but reading its secret "
-		    "requires acl:write\n");
-	answer_free(&token);
-	return status;
+	printf("%s\n", secret);
+	free(secret);
+	return 0;
 }

@@ -16,8 +16,10 @@
 #include "common/codec/hcl.h"
 #include "common/model/definition.h"
 #include "common/model/definition_file.h"
+#include "discoctl/acl/cmd.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/setup/check_option.h"
 #include "discoctl/setup/cmd.h"
 #include "discoctl/setup/service_file.h"
 
@@ -31,6 +33,7 @@ struct install {
 	struct strs		 tags, upstreams;
 	uint64_t		 port;
 	char			*token;
+	bool			 token_given;
 	bool			 sidecar;
 	bool			 invalid;
 };
@@ -78,6 +81,8 @@ check_options(const struct install *in)
 	for (size_t i = 0; i < in->upstreams.n; i++)
 		if (!check_upstream(in, i))
 			return false;
+	if (!str_empty(in->check))
+		check_option_warn(in->check);
 	return true;
 }
 
@@ -133,7 +138,7 @@ put_service(struct jw *jw, const struct install *in)
 	jw_end_arr(jw);
 	if (!str_empty(in->check)) {
 		open_object(jw, "check");
-		put_text(jw, strstr(in->check, "://") != NULL ? "http" : "tcp",
+		put_text(jw, check_option_is_url(in->check) ? "http" : "tcp",
 		    in->check);
 		put_text(jw, "interval", CHECK_INTERVAL);
 		jw_end_obj(jw);
@@ -266,16 +271,25 @@ check_other_files(const struct install *in, const char *dir)
 
 /* ---- the token ---- */
 
+/* Root may do so on a server. */
+static bool
+may_create_token(const struct install *in)
+{
+	return permission_test(in->agent.ctl, SCOPE_SERVERS, "acl", "write",
+	    "") == PERMISSION_ALLOWED;
+}
+
 /* A service that is installed keeps its token, unless it gets another. */
 static bool
 read_token(struct install *in, const char *path)
 {
-	if (path == NULL && in->file.previous != NULL &&
-	    isatty(STDIN_FILENO) == 1)
+	if (path == NULL && isatty(STDIN_FILENO) == 1 &&
+	    (in->file.previous != NULL || may_create_token(in)))
 		in->token = xstrdup("");
 	else if ((in->token = secret_input(path, "service's token")) == NULL)
 		return local_agent_fail(&in->agent, "cannot read %s: %s", path,
 		    strerror(errno));
+	in->token_given = path != NULL || *in->token != '\0';
 	if (*in->token == '\0')
 		str_set(&in->token,
 		    text_of(json_get(in->file.tree, "service"), "token"));
@@ -283,7 +297,7 @@ read_token(struct install *in, const char *path)
 }
 
 static bool
-check_token(struct install *in)
+ensure_token(struct install *in)
 {
 	struct ctl *c = in->agent.ctl;
 	enum permission allowed;
@@ -294,6 +308,11 @@ check_token(struct install *in)
 	c->target.token = NULL;
 	if (allowed != PERMISSION_DENIED && allowed != PERMISSION_BAD_TOKEN)
 		return true;
+	if (!in->token_given && may_create_token(in)) {
+		free(in->token);
+		in->token = acl_service_token(c, in->name);
+		return in->token != NULL;
+	}
 	return local_agent_fail(&in->agent, "%s; run \"discoctl acl "
 	    "service-token %s\" on a server, and pass its output on standard "
 	    "input", str_empty(in->token) ? "the service needs a token" :
@@ -419,7 +438,7 @@ install(struct install *in)
 	char *text;
 	bool ok;
 
-	if (!check_token(in))
+	if (!ensure_token(in))
 		return false;
 	text = file_text(in);
 	ok = is_valid(in, text) &&
