@@ -251,7 +251,7 @@ put_check(const struct put *p, int nargs, const char *key)
 	else if ((p->acquire || p->release) && str_empty(p->session))
 		fprintf(stderr, "Error! Missing -session (required with "
 		    "-acquire and -release)\n");
-	else if (p->cas && p->index == 0 &&
+	else if (p->cas && p->index == 0 && p->ttl == NULL &&
 	    !consul_version_has(stamp_version(), CONSUL_PUT_IF_ABSENT))
 		fprintf(stderr, "Must specify -modify-index with -cas!\n");
 	else
