@@ -199,8 +199,9 @@ static void
 refuse_keyring(struct pool *p, const char *why)
 {
 	child_refuse(p->g->child, "keyring file %s: %s; in serf/ of the data "
-	    "directory, replace it with that of another member, or remove it "
-	    "to use the key from encrypt or from the enrollment",
+	    "directory, overwrite it with the local.keyring of another member, "
+	    "and give it the owner of serf/; remove *.keyring instead only if "
+	    "the gossip key was never rotated or there is no other member",
 	    file_name(p, FILE_KEYRING), why);
 }
 
