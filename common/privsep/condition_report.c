@@ -275,6 +275,26 @@ condition_report_merge(struct condition_report *r,
 			    &other->skipped.item[i]);
 }
 
+static bool
+has_kind(const struct condition_report *r, size_t kind)
+{
+	for (size_t i = 0; i < r->conditions.n; i++)
+		if (kind_of(&r->conditions.item[i]) == kind)
+			return true;
+	return false;
+}
+
+/* Replaces the advice about a firewall in leader-unreachable. */
+static void
+blame_lost_writes(struct condition *c)
+{
+	str_set(&c->guess, "A server does not follow a leader that lacks "
+	    "acknowledged writes.");
+	str_set(&c->fix, "The quorum is intact and needs no recovery. Correct "
+	    "the finding about lost writes first, and then check again.");
+	str_set(&c->page, condition_rows[CONDITION_WRITES_LOST].page);
+}
+
 void
 condition_report_has_leader(struct condition_report *r)
 {
@@ -283,11 +303,11 @@ condition_report_has_leader(struct condition_report *r)
 	char			 evidence[] = "It has known no leader for "
 				    "several seconds, but a server has just "
 				    "confirmed that there is one.";
+	bool			 lost = has_kind(r, CONDITION_WRITES_LOST);
 
 	/* If there is a second cluster, the leader could belong to it. */
-	for (size_t i = 0; i < r->conditions.n; i++)
-		if (kind_of(&r->conditions.item[i]) == CONDITION_SECOND_CLUSTER)
-			return;
+	if (has_kind(r, CONDITION_SECOND_CLUSTER))
+		return;
 	for (size_t i = 0; i < r->conditions.n; i++) {
 		c = &r->conditions.item[i];
 		if (kind_of(c) == CONDITION_NO_LEADER) {
@@ -297,6 +317,9 @@ condition_report_has_leader(struct condition_report *r)
 			    condition_name(CONDITION_LEADER_UNREACHABLE));
 			condition_report_add(&kept, &local, c->node);
 			free(local.kind);
+			if (lost)
+				blame_lost_writes(kept.conditions.item +
+				    kept.conditions.n - 1);
 		} else if (kind_of(c) != CONDITION_SERVERS_SILENT) {
 			*(struct condition *)VEC_ADD(&kept.conditions) = *c;
 			continue;

@@ -213,6 +213,21 @@ START_TEST(a_leader_makes_no_leader_a_fault_of_one_node)
 }
 END_TEST
 
+START_TEST(no_firewall_is_blamed_beside_lost_writes)
+{
+	add(&report, CONDITION_NO_LEADER, "follower", "");
+	condition_report_has_leader(&report);
+	ck_assert_ptr_nonnull(strstr(report.conditions.item[0].fix, "8300"));
+
+	add(&report, CONDITION_NO_LEADER, "client", "");
+	add(&report, CONDITION_WRITES_LOST, "follower", "");
+	condition_report_has_leader(&report);
+	ck_assert_str_eq(report.conditions.item[1].kind, "leader-unreachable");
+	ck_assert_ptr_null(strstr(report.conditions.item[1].fix, "8300"));
+	ck_assert_ptr_null(strstr(report.conditions.item[1].guess, "firewall"));
+}
+END_TEST
+
 START_TEST(the_manual_lists_every_kind_with_its_severity)
 {
 	const struct condition	*c;
@@ -255,6 +270,7 @@ main(void)
 	tcase_add_test(tc, advice_quotes_its_words_and_is_hidden_with_them);
 	tcase_add_test(tc, no_command_has_a_placeholder);
 	tcase_add_test(tc, a_leader_makes_no_leader_a_fault_of_one_node);
+	tcase_add_test(tc, no_firewall_is_blamed_beside_lost_writes);
 	tcase_add_test(tc, the_manual_lists_every_kind_with_its_severity);
 	return unit_case_run("common_condition", tc);
 }
