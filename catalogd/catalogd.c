@@ -297,6 +297,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	catalogd_rights_configure(c);
 	agent_configure(c->agent, &c->conf, &c->cat);
 	configure_views(c);
+	link_calls_hold(c->calls, c->cat.shared_registrations);
 	catalogd_review_streams(c);
 	leader_tell_dns(c);
 	notes_changed(c);
@@ -658,6 +659,7 @@ start_agent(struct catalogd *c)
 	    c->api, c->server, c->rights, c->tokens, c->views,
 	    c->conf.node_name });
 	configure_views(c);
+	link_calls_hold(c->calls, c->cat.shared_registrations);
 	c->aliases = aliases_new(c->agent, &lops);
 }
 

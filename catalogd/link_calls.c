@@ -20,6 +20,8 @@
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
+#define HOLD_POLL_MS	100
+#define HOLD_POLLS_MAX	250	/* apid waits for 30 s */
 #define ORPHANS_MAX	256	/* see adopt() */
 #define ORPHAN_BYTES	(32u << 10)
 
@@ -42,7 +44,8 @@ struct link_call {
 	int64_t			 max_stale_ns;
 	/* This is the number of the response that the caller already has. */
 	uint64_t		 known;
-	struct ev_timer		*timer;		/* delays the cached response */
+	struct ev_timer		*timer;		/* see give_old() and hold() */
+	unsigned		 polls;		/* see hold() */
 	const struct method	*method;
 	struct msg_call		 head;
 	uint8_t			*body;
@@ -59,6 +62,7 @@ struct link_calls {
 	RB_HEAD(link_call_tree, link_call) tree;
 	size_t			 orphans;
 	uint64_t		 old_ms;	/* see link_calls_max_age() */
+	bool			 holds;		/* see link_calls_hold() */
 	bool			 frozen;	/* see link_calls_frozen() */
 	bool			 silent;	/* see link_calls_silent() */
 };
@@ -337,6 +341,24 @@ wait_for_rights(struct link_call *c, const struct method *m,
 	keep_request(c, m, head, body, len);
 }
 
+/* Returns true if the call waits until this server has applied its log. */
+static bool
+hold(struct link_call *c, const struct method *m, const struct msg_call *head,
+    const uint8_t *body, size_t len)
+{
+	const struct link_calls_env	*env = &c->all->env;
+
+	if (!c->all->holds || (head->flags & CALL_OTHER_HOST) == 0 ||
+	    env->server == NULL || server_names_known(env->server) ||
+	    !rights_enabled(env->rights) || c->polls++ >= HOLD_POLLS_MAX)
+		return false;
+	keep_request(c, m, head, body, len);
+	if (c->timer == NULL)
+		c->timer = ev_timer_new(env->ev, on_rights, c);
+	ev_timer_set(c->timer, HOLD_POLL_MS);
+	return true;
+}
+
 /* Returns the agent's token to use for a caller that has none. */
 static enum own_token
 stand_in(const struct method *m, const uint8_t *body, size_t len)
@@ -410,6 +432,13 @@ judge(struct link_call *c, const struct method *m,
 		found = rights_find_own(all->env.rights, secret, acl, &why);
 	if (found == RIGHTS_ASKING) {
 		wait_for_rights(c, m, head, body, len, secret);
+		return false;
+	}
+	/* Only a write to services and checks has the time of its arrival. */
+	if ((found == RIGHTS_REFUSED || head->received_ms != 0) &&
+	    hold(c, m, head, body, len)) {
+		if (found == RIGHTS_KNOWN)
+			acl_drop(*acl);
 		return false;
 	}
 	if (found == RIGHTS_KNOWN && rights_suffice(*acl, m, all->node))
@@ -645,6 +674,12 @@ link_calls_new(const struct link_calls_env *env)
 	all->env = *env;
 	all->node = xstrdup(str_or(env->node, ""));
 	return all;
+}
+
+void
+link_calls_hold(struct link_calls *all, bool holds)
+{
+	all->holds = holds;
 }
 
 void

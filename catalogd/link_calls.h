@@ -24,6 +24,11 @@ struct link_calls_env {
 struct link_calls *link_calls_new(const struct link_calls_env *);
 /* Cancels all calls without a response. NULL is allowed. */
 void link_calls_free(struct link_calls *);
+/*
+ * A server that has just started lacks the tokens and policies in its log.  With
+ * this set, calls from other hosts wait for them instead of being denied.
+ */
+void link_calls_hold(struct link_calls *, bool);
 /* Sets the maximum age of a cached response. */
 void link_calls_max_age(struct link_calls *, uint64_t ms);
 /*
