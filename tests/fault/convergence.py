@@ -15,6 +15,7 @@ import sys
 import time
 
 import convergence_copies as copies
+import convergence_shared as shared
 from convergence_data import Datacenter, rules
 from driver import ERRORS, HANGS_S, Failure, Node, awaited, background, shell
 
@@ -200,7 +201,7 @@ class Test:
 
 
 class Secure(Test):
-    """The cluster of tests/cluster.sh.  node6 has no agent, and is the external service."""
+    """The cluster of tests/cluster.sh.  node6 has no agent, and runs the other services."""
 
     def __init__(self):
         super().__init__()
@@ -212,8 +213,12 @@ class Secure(Test):
         dc.change_intentions()
         dc.change_externals(self.target.address)
         self.copies.append(copies.Externals(self.target, dc))
+        self.app = shared.Application(self.target, dc)
+        self.copies.append(shared.Catalog(self.app))
+        self.copies += [copies.Dns(node, dc, shared.SERVICE) for node in dc.nodes]
         for node in dc.servers:
             self.watch_server(node, dc)
+            self.copies.append(shared.Ids(node, self.app))
         for node in dc.clients:
             self.watch(node, dc)
             self.copies += [kind(node, dc) for kind in (
@@ -229,7 +234,16 @@ class Secure(Test):
         dc.change_policy("alternating")
         dc.change_intentions()
         dc.change_externals(self.target.address)
+        self.app.change()
         dc.change()
+
+    def save(self, dc, lost_writes=0):
+        self.app.save()
+        super().save(dc, lost_writes)
+
+    def restore(self, dc, command="restore_backup"):
+        super().restore(dc, command)
+        self.app.restore()
 
     def during(self, cut_off, doubtful=()):
         """Writes during a fault.  If one doubtful server is the leader, the other has none."""

@@ -18,11 +18,13 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent))
 import bystander_ads as ads  # noqa: E402
+import bystander_shared as shared  # noqa: E402
 from told import told  # noqa: E402
 
 # Every name and address of the bystander matches this, and ads never sends one.
 PLANTED = re.compile(r"planted|10\.99\.99\.", re.I)
-ADDRESSES = {"planted-front": "10.99.99.1", "planted-job": "10.99.99.2"}
+ADDRESSES = {"planted-front": "10.99.99.1", "planted-job": "10.99.99.2",
+             shared.SERVICE: shared.ADDRESS}
 PATIENT = {k + "_timeout_ms": ads.HANGS_S * 1000 for k in ("connect", "local_connect", "handshake")}
 PASSING = {"TTL": "24h", "Status": "passing"}
 
@@ -135,6 +137,7 @@ class Bystander(ads.Tenant):
         self.register("planted-probed", Check=probe)
         self.external("ext-planted", "planted-db", Definition=probe)
         self.lease("first", ADDRESSES["planted-job"])
+        shared.move_in(self)
         self.register("planted-idle")
         self.must("PUT", "agent/service/maintenance/planted-idle?enable=true&reason=planted-reason")
         session = self.must("PUT", "session/create", {"Name": "planted-session", "Node": "node1"})
@@ -184,6 +187,9 @@ class Bystander(ads.Tenant):
     def external_checks(self):
         self.check_follows("planted-db")
 
+    def shared_instances(self):
+        shared.verify(self)
+
     def keys(self):
         self.must("PUT", "kv/planted/serial", str(self.serial))
         # The agent expects a listing to be large if it is new.
@@ -215,7 +221,7 @@ class Bystander(ads.Tenant):
         App.healthy = not App.healthy
         for promise in promises or (self.registrations, self.dns, self.mesh, self.checks,
                                     self.external_checks, self.keys, self.events, self.history,
-                                    self.audit_lines):
+                                    self.audit_lines, self.shared_instances):
             if promise in self.hung:
                 continue
             if isinstance(attempt(f"{when}: {promise.__name__}", promise), ads.Hang):
@@ -251,7 +257,8 @@ def run_actions(other, me):
     me.verify("at first")
     watcher = Watcher()
     watcher.start()
-    for action in other.rng.sample(ads.ACTIONS, len(ads.ACTIONS)):
+    actions = ads.ACTIONS + shared.ACTIONS
+    for action in other.rng.sample(actions, len(actions)):
         attempt(f"ads tries {action.__name__}", lambda: action(other))
         me.verify(f"after {action.__name__}")
         other.release()
@@ -269,6 +276,12 @@ def main(phase, seed, ads_token, own_token, log_dir):
     other.secret = me.secret = PLANTED
     if phase == "actions":
         run_actions(other, me)
+    elif phase == "saved":
+        attempt("ads takes IDs that are free", lambda: shared.hand_over(me, other))
+    elif phase == "restored":
+        attempt("ads has lost them with the restore", lambda: shared.shared_ids(other))
+        for when in "after a restore", "once more":
+            me.verify(when, me.dns, me.shared_instances)
     else:
         attempt("the agent has a server again", lambda: ads.until(
             lambda: me.send("GET", "catalog/nodes")[0] == 200, "it responds"))
@@ -277,6 +290,7 @@ def main(phase, seed, ads_token, own_token, log_dir):
         for when in "after a restart", "once more":
             me.verify(when, me.dns, me.mesh, me.checks, me.external_checks, me.registrations)
     ads.read_everything(other)
+    shared.read_everything(other)
     told(not other.seen, "ads has received no planted name", sorted(other.seen.items())[:8])
 
 

@@ -52,8 +52,8 @@ def listens(port):
         return s.connect_ex(("127.0.0.1", port)) == 0
 
 
-def connect():
-    return http.client.HTTPConnection("127.0.0.1", 8500, timeout=HANGS_S)
+def connect(host="127.0.0.1"):
+    return http.client.HTTPConnection(host, 8500, timeout=HANGS_S)
 
 
 class Tenant:
@@ -76,8 +76,8 @@ class Tenant:
                 self.seen[request[:60]] = part[max(match.start() - 60, 0):match.end() + 60]
         return response.status, text
 
-    def send(self, method, path, body=None):
-        conn = connect()
+    def send(self, method, path, body=None, host="127.0.0.1"):
+        conn = connect(host)
         try:
             self.begin(conn, method, path, body)
             return self.end(conn, f"{method} {path}")
@@ -109,7 +109,7 @@ class Ads(Tenant):
         super().__init__(token)
         self.rng, self.held = rng, []
         # A check of this port takes a slot until its timeout.
-        self.silent = socket.create_server(("127.0.0.1", SILENT_PORT), backlog=1)
+        self.silent = socket.create_server(("", SILENT_PORT), backlog=1)
         redirect = http.server.ThreadingHTTPServer(("127.0.0.1", REDIRECT_PORT), Redirect)
         threading.Thread(target=redirect.serve_forever, daemon=True).start()
 
