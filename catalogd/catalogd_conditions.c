@@ -236,6 +236,7 @@ check_sharing(const struct catalogd *c)
 
 	if (!c->cat.shared_registrations)
 		return;
+	condition_clear(CONDITION_HEARTBEAT_MISDIRECTED, NULL);
 	RB_FOREACH(s, local_services, &c->agent->services)
 		if (!s->deleted && s->not_shared != NULL)
 			condition_set(CONDITION_REGISTRATION_NOT_SHARED,

@@ -131,9 +131,15 @@ export function nodeActions(node, checks) {
  */
 export function instanceActions(node, { ID: id, Service: service }, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
+	const commands = ["maint -enable -service=", "maint -disable -service=", "services deregister -id="]
+		.map(c => c + quoted(id));
 
 	if (id === "consul" && hasAgent)
 		return null;		/* the leader registers it for each server */
+	if (node.startsWith(LEASE_NODE) && !checks.some(c => c.CheckID === "lease:" + id))
+		return button("Manage", () => infoDialog("Use a server",
+			el("p", {}, "The servers share this instance. Run one of these commands on any of them:"),
+			el("pre", {}, commands.map(c => "discoctl " + c).join("\n"))));
 	if (node.startsWith(LEASE_NODE))
 		return deregisterButton(id, "This ends the lease of the instance. It returns if its process registers it again.",
 			() => send("PUT", path("disco", "lease", "deregister", service + "/" + id)));
@@ -144,8 +150,7 @@ export function instanceActions(node, { ID: id, Service: service }, checks) {
 			"If a configuration file defines it, it returns when the agent reloads.",
 		() => send("PUT", path("agent", "service", "deregister", id)))];
 	if (hasLiveAgent(checks))
-		return remoteButton(node, ["maint -enable -service=", "maint -disable -service=", "services deregister -id="]
-			.map(c => c + quoted(id)));
+		return remoteButton(node, commands);
 	return deregisterButton(id, ["This removes the instance on ", code(node), " and its checks from the catalog.",
 		hasAgent ? " It returns if the node's agent starts again." : ""], () => deregisterInCatalog({ Node: node, ServiceID: id }));
 }

@@ -94,10 +94,11 @@ export function services(v) {
 function checkList(checks) {
 	return checks.map(c => {
 		const run = runOf(c);
+		const runner = /\(checked by [^()]+\)$/.exec(c.Output || "");
 
 		return el("details", { open: c.Status !== "passing" },
 			el("summary", { onclick: e => { e.currentTarget.parentElement.dataset.touched = "1"; } },
-				state(c.Status), " " + c.Name),
+				state(c.Status), " " + c.Name, runner && el("span", { class: "dim" }, " " + runner[0])),
 			c.Notes ? el("p", {}, c.Notes) : null,
 			el("pre", {}, c.Output || "No output yet."),
 			run === null ? null : showRun(run));

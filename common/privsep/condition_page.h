@@ -38,7 +38,7 @@
 #define PAGE_IMPORT \
 	"docs/guides/migrate-from-consul.md#if-doctor-reports-import-doubts"
 #define PAGE_LEASES	"docs/guides/services.md#use-a-lease"
-#define PAGE_NO_AGENT	"docs/guides/services.md"
+#define PAGE_NO_AGENT	"docs/guides/services.md#register-without-a-local-agent"
 #define PAGE_LIMITS	"docs/reference/limits.md"
 #define PAGE_LOST_WRITES "docs/guides/recovery.md#recover-lost-writes"
 #define PAGE_MESH	"docs/guides/service-mesh.md"

@@ -88,7 +88,8 @@ put_maintenance(struct wbuf *b, const struct why_facts *f,
 		return;
 	wb_printf(b, "; %sto end it, run \"discoctl maint -disable%s%s\" on %s",
 	    run != NULL ? "no end time is set; " : "", service == NULL ? "" :
-	    " -service=", service == NULL ? "" : service, node);
+	    " -service=", service == NULL ? "" : service,
+	    why_check_is_shared(check) ? "a server" : node);
 }
 
 static void

@@ -660,7 +660,7 @@ judge_instances(const struct why_facts *f, struct why *w,
 			break;
 	hint_loopback(w, rows);
 	hint_host_name(f, w, rows);
-	if (f->acls && !w->item[0].answered &&
+	if (!why_hint_shared(f, w, rows) && f->acls && !w->item[0].answered &&
 	    strstr(w->item[0].node, LEASE_NODE_PREFIX) == w->item[0].node)
 		hint(w, "If the process is running, \"discoctl doctor\" on a "
 		    "server shows whether its renewals fail.");

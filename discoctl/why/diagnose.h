@@ -155,6 +155,16 @@ bool why_check_not_run(const struct json *check);
 bool why_hint_not_run(const struct why_facts *, struct why *,
     const struct json *node, const struct json *checks);
 
+/* ---- shared.c ---- */
+
+bool why_check_is_shared(const struct json *check);
+/*
+ * If the rows of a health query have checks of shared instances, adds a hint
+ * about who runs them, and returns true.
+ */
+bool why_hint_shared(const struct why_facts *, struct why *,
+    const struct json *rows);
+
 /* ---- suggest.c ---- */
 
 /* "; did you mean X or Y?", or "", for the caller to free. */

@@ -37,9 +37,9 @@ const active = document.querySelector("#login[open]") ?? document.querySelector(
 """
 
 
-def api(method, path, body=None):
+def api(method, path, body=None, host="127.0.0.1"):
     """Returns the JSON of the response, or None for 404 and for an empty one."""
-    c = http.client.HTTPConnection("127.0.0.1", 8500, timeout=told.DEADLINE_S)
+    c = http.client.HTTPConnection(host, 8500, timeout=told.DEADLINE_S)
     c.request(method, "/v1/" + path, json.dumps(body) if isinstance(body, dict) else body)
     r = c.getresponse()
     text = r.read()
@@ -671,6 +671,14 @@ def catalog():
     press("Deregister", "job-1")
     finish("Deregister")
     told.told(api("GET", "catalog/service/job") == [], "a lease is deregistered")
+    api("PUT", "agent/service/register", {
+        "Name": "shop", "ID": "shop@1", "Address": "10.0.0.3",
+        "Check": {"TCP": "10.0.0.3:80", "Interval": "1s"}}, host="10.0.0.2")
+    go("services/shop")
+    shows("a shared instance names the server of its check", "check (checked by node1)")
+    press("Manage", "shop@1")
+    shows("and the commands for a server", "services deregister -id=shop@1")
+    api("PUT", "agent/service/deregister/shop@1")
     wait("node2's failure", lambda: any(
         m["Name"] == "node2" and m["Status"] == 4 for m in api("GET", "agent/members")))
     go("nodes/node2")

@@ -798,6 +798,7 @@ on_agent_update_check(struct api_request *r)
 	const struct write_target	 t = { .kind = WRITE_STATUS,
 	    .id = q->id, .service_id = service_of_check(r, q->id) };
 
+	stray_heartbeats_note(r, q->id);
 	return api_answer_when_synced(r, write_order_run(r, &t, update_check));
 }
 

@@ -7,6 +7,7 @@
 #include <bsd/sys/queue.h>
 
 #include "catalogd/agent/api/api.h"
+#include "catalogd/agent/api/stray_heartbeats.h"
 #include "catalogd/agent/api/user_event.h"
 #include "common/base/duration.h"
 
@@ -53,6 +54,7 @@ struct agent_api {
 	struct defaults_queries	*defaults;
 	struct shared_copies	*copies;
 	bool			 has_shared;	/* that key is or was set */
+	struct stray_heartbeats	 strays;
 	struct user_events	 events;
 	struct msg_check_runs	 runs;		/* while a call waits */
 	uint64_t		 runs_gen;	/* counts checkd's responses */

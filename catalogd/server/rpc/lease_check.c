@@ -16,6 +16,7 @@
 #include "common/base/util.h"
 #include "common/model/lease.h"
 #include "common/privsep/condition.h"
+#include "common/types/names.h"
 
 #define FAILURES_MAX	4	/* services; the evidence has room for these */
 #define FAILURE_MS	300000
@@ -141,6 +142,32 @@ lease_check_registered(struct server *srv, const struct lease *l)
 		failure_clear(f);
 	if (addr_names_loopback(l->address))
 		lease_check_all(srv);
+}
+
+static bool
+note_passing(const struct node *n, const struct health_check *c, void *arg)
+{
+	bool *passing = arg;
+
+	(void)n;
+	*passing &= str_equal(c->status, HEALTH_PASSING);
+	return *passing;
+}
+
+/* An instance that has failed may return at another address. */
+void
+lease_check_replaced(const struct node_service *old,
+    const struct node_service *s)
+{
+	bool passing = true;
+
+	if (str_equal(old->address, s->address))
+		return;
+	store_each_instance_check(old, note_passing, &passing);
+	if (passing)
+		condition_set(CONDITION_INSTANCE_ID_REUSED, s->service,
+		    "%.200s was passing at %.255s when it was registered with "
+		    "the address %.255s.", s->id, old->address, s->address);
 }
 
 void

@@ -1,6 +1,6 @@
 /*
  * The conditions of leases, which the leader reports: expiries, requests that
- * have failed, and addresses that other hosts cannot reach.
+ * have failed, reused IDs, and addresses that other hosts cannot reach.
  */
 #ifndef CATALOGD_SERVER_RPC_LEASE_CHECK_H
 #define CATALOGD_SERVER_RPC_LEASE_CHECK_H
@@ -9,6 +9,7 @@
 
 struct health_check;
 struct lease;
+struct node_service;
 struct server;
 
 void lease_check_init(struct server *);
@@ -22,6 +23,9 @@ void lease_check_expired(struct server *, const struct health_check *);
 /* These record a request that has succeeded. */
 void lease_check_succeeded(struct server *, const struct lease *);
 void lease_check_registered(struct server *, const struct lease *);
+/* Records that a shared instance replaces old, which the store has lent. */
+void lease_check_replaced(const struct node_service *old,
+    const struct node_service *);
 /* Has all leases examined, because they were not registered here. */
 void lease_check_all(struct server *);
 /* Sets the polled conditions. */

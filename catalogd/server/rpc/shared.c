@@ -19,6 +19,7 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/lease.h"
+#include "catalogd/server/rpc/lease_check.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/shared_checks.h"
 #include "catalogd/store/store_shared.h"
@@ -256,6 +257,8 @@ put_service(struct server *srv, struct register_request *reg, struct reply *r)
 			return "no server has enable_shared_registrations, so "
 			    "none would run its check";
 	check_service(reg->node, reg->service, "", r);
+	if (old != NULL && r->error == NULL)
+		lease_check_replaced(old, reg->service);
 	return NULL;
 }
 
