@@ -33,3 +33,9 @@ answers_are() {
 	jq -r 'keys[]' "$1" | answers "$T/answers" && jq -S "$rounded" "$1" >"$T/expected" &&
 	    jq -S "$rounded" "$T/answers" | diff "$T/expected" -
 }
+
+# has_probed NODE ID: has that server run the network check of the shared instance?
+has_probed() {
+	like "any(.ServiceID == \"$2\" and (.Output | test(\"10.0.0.3:1: .*checked by $1\")))" \
+	    http "$1" /v1/health/checks/shop
+}
