@@ -44,7 +44,7 @@ struct sync {
 	/* the write under way */
 	enum push	 push;
 	bool		 deregister;
-	bool		 as_agent;	/* with the agent's token, not its own */
+	bool		 retried;	/* with another token, after a denial */
 	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;

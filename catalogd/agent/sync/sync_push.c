@@ -79,7 +79,7 @@ push_begin(struct sync *s, enum push what, const char *id, uint64_t gen,
 	s->id = xstrdup(id);
 	s->gen = gen;
 	s->deregister = deregister;
-	s->as_agent = false;
+	s->retried = false;
 }
 
 /*
@@ -206,7 +206,7 @@ push_service(struct sync *s, struct local_service *l)
 }
 
 static void
-push_check(struct sync *s, struct local_check *c)
+push_check(struct sync *s, struct local_check *c, char *token)
 {
 	struct register_request	 r;
 	struct local_service	*l = NULL;
@@ -215,7 +215,7 @@ push_check(struct sync *s, struct local_check *c)
 	push_begin(s, PUSH_CHECK, c->chk.check_id, c->gen, false);
 	request_node(s, &r);
 	r.check = &row;
-	r.token = agent_check_token(s->agent, c);
+	r.token = token;
 	r.cause.by = c->by;
 	if (!str_empty(c->chk.service_id) &&
 	    (l = agent_service_find(s->agent, c->chk.service_id)) != NULL)
@@ -307,7 +307,7 @@ sync_next(struct sync *s, uint64_t now)
 		push_deregister(s, PUSH_CHECK, c->chk.check_id,
 		    agent_check_token(s->agent, c), c->gen, c->by);
 	else if (c != NULL)
-		push_check(s, c);
+		push_check(s, c, agent_check_token(s->agent, c));
 	else if (l->deleted)
 		push_deregister(s, PUSH_SERVICE, l->svc.id,
 		    agent_token_of(s->agent, l->token), l->gen, l->by);
@@ -455,7 +455,7 @@ end_as_agent(struct sync *s)
 	const char		*own;
 	char			*id;
 
-	if (!s->deregister || s->as_agent || (l == NULL && c == NULL))
+	if (!s->deregister || s->retried || (l == NULL && c == NULL))
 		return false;
 	own = l != NULL ? agent_token_of(s->agent, l->token) :
 	    agent_check_token(s->agent, c);
@@ -464,8 +464,28 @@ end_as_agent(struct sync *s)
 	id = xstrdup(s->id);
 	push_deregister(s, s->push, id, token, s->gen, l != NULL ? l->by :
 	    c->by);
-	s->as_agent = true;
+	s->retried = true;
 	free(id);
+	return true;
+}
+
+/* A node check from a file also works if only the default token may write it. */
+static bool
+retry_as_default(struct sync *s)
+{
+	struct local_check	*c = pushed_check(s);
+	char			*token = agent_token(s->agent, TOKEN_DEFAULT);
+
+	if (s->retried || c == NULL || c->source != AGENT_FILE ||
+	    !str_empty(c->token) ||
+	    strcmp(token, agent_check_token(s->agent, c)) == 0)
+		return false;
+	if (c->deleted)
+		push_deregister(s, PUSH_CHECK, c->chk.check_id, token, c->gen,
+		    c->by);
+	else
+		push_check(s, c, token);
+	s->retried = true;
 	return true;
 }
 
@@ -493,7 +513,7 @@ refused(struct sync *s, const char *error, uint64_t now)
 	struct refusal		 r = { .error = error };
 	char			 why[LOG_LINE_MAX];
 
-	if (s->push == PUSH_NODE || s->as_agent) {
+	if (s->push == PUSH_NODE || s->retried) {
 		r.or_else = TOKEN_AGENT;
 		r.resource = ACL_NODE;
 		r.name = a->conf.node_name;
@@ -652,7 +672,7 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 		else
 			refused(s, error, now);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(s))
+		if (end_as_agent(s) || retry_as_default(s))
 			return;
 		refused(s, error, now);
 		if (report_failure(s))
