@@ -124,6 +124,27 @@ check_certificates(const struct parent *p)
 	strs_clear(&lines);
 }
 
+/* Renewal begins before 60% of the lifetime, so by 67% it has kept failing. */
+static void
+check_auto_config(const struct kept_cert *cert)
+{
+	int64_t			left_ns, life_ns;
+	enum condition_kind	kind;
+
+	if (cert == NULL)
+		return;
+	life_ns = gotime_ns(&cert->to) - gotime_ns(&cert->from);
+	left_ns = gotime_ns(&cert->to) - ev_wall_ns();
+	if (left_ns > life_ns / 3)
+		return;
+	kind = left_ns > 0 ? CONDITION_CERTIFICATE_EXPIRING :
+	    CONDITION_CERTIFICATE_EXPIRED;
+	condition_set(kind, "auto_config", "The renewal of the certificate "
+	    "from auto_config is overdue.");
+	condition_advise(kind, "auto_config", "Correct the error that discod "
+	    "logs for auto_config. The agent retries every minute.", NULL, NULL);
+}
+
 /* ---- the host and the daemons ---- */
 
 static void
@@ -208,6 +229,7 @@ self_check_poll(struct parent *p)
 	check_data_dir(p);
 	check_disk(p->cfg.data_dir);
 	check_certificates(p);
+	check_auto_config(p->cfg.kept.cert);
 	check_secrets(&p->cfg);
 	next_start_check(p, false);
 	for (i = 0; i < p->nkids; i++)

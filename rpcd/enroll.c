@@ -17,6 +17,7 @@
 
 #include "common/pki/x509.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/types/connect.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
@@ -346,6 +347,26 @@ enroll_refused(struct enroll *e, const char *server, enum tls_refusal why)
 	e->young_ms = now + YOUNG_MS;
 	e->awaited = true;
 	return true;
+}
+
+/* Renewal begins before 60% of the lifetime, so by 67% it has kept failing. */
+void
+enroll_report(const struct enroll *e)
+{
+	int64_t			left;
+	enum condition_kind	kind;
+
+	if (e == NULL || e->key == NULL || e->why == NULL)
+		return;
+	left = e->cert.to_s - now_s();
+	if (left > (e->cert.to_s - e->cert.from_s) / 3)
+		return;
+	kind = left > 0 ? CONDITION_CERTIFICATE_EXPIRING :
+	    CONDITION_CERTIFICATE_EXPIRED;
+	condition_set(kind, "auto_encrypt", "The renewal of the certificate "
+	    "from auto_encrypt is overdue.");
+	condition_advise(kind, "auto_encrypt", "Correct the error that rpcd "
+	    "logs for the certificate. The agent keeps retrying.", NULL, NULL);
 }
 
 void

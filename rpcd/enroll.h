@@ -36,6 +36,8 @@ void enroll_again(struct enroll *);
  * is was signed a moment ago, and another would not help.  NULL is fine.
  */
 bool enroll_refused(struct enroll *, const char *server, enum tls_refusal);
+/* Sets a polled condition if the renewal keeps failing.  NULL is allowed. */
+void enroll_report(const struct enroll *);
 /* Adds certificate, key and CAs, if there are any yet; NULL is fine. */
 void enroll_apply(const struct enroll *, struct conf_tls *);
 

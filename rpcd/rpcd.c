@@ -325,6 +325,7 @@ on_report(struct loop_report *report, void *arg)
 		pool_report(r->pool, report);
 	if (r->reach != NULL)
 		reach_report(r->reach);
+	enroll_report(r->enroll);
 	if (r->serve != NULL && is_serving(r))
 		serve_report(r->serve, report);
 }
