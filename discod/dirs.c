@@ -310,10 +310,18 @@ lock_pid_file(struct parent *p)
 }
 
 void
-dirs_make(struct parent *p)
+dirs_lock_pid(struct parent *p)
 {
+	if (p->pid_fd != -1)
+		return;
 	make_run_dir(p);
 	lock_pid_file(p);
+}
+
+void
+dirs_make(struct parent *p)
+{
+	dirs_lock_pid(p);
 	make_data_dirs(p);
 }
 

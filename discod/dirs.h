@@ -13,6 +13,8 @@
  */
 void dirs_make(struct parent *);
 void dirs_make_log(struct parent *);
+/* Does only the part of dirs_make() that lets the rc script find the agent. */
+void dirs_lock_pid(struct parent *);
 
 /*
  * Returns the path of a child's directory, which the caller frees, or NULL if

@@ -5,6 +5,7 @@
  */
 #include <sys/prctl.h>
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -77,6 +78,37 @@ provision(struct parent *p, char *(*step)(const struct provision *),
 		start_fail(p, "%s: %s", key, why);
 }
 
+/* Other services start after the agent, and must not wait for its servers. */
+static void
+release_boot(void *arg)
+{
+	struct parent	*p = arg;
+
+	if (p->as_service && !p->cfg.foreground && !p->cfg.run_temporary) {
+		start_detach(p);
+		dirs_lock_pid(p);
+		start_done(p, 0);
+	}
+	/* A reload or a log rotation must not end the wait. */
+	(void)signal(SIGHUP, SIG_IGN);
+	(void)signal(SIGUSR1, SIG_IGN);
+	notify(getenv("NOTIFY_SOCKET"), "READY=1\nWATCHDOG=1\n"
+	    "STATUS=not serving yet; auto_config is waiting for a server");
+}
+
+/* Stores the configuration from the servers, or exits. */
+static void
+fetch_auto_config(struct parent *p)
+{
+	struct provision	 pv;
+	char			*why;
+
+	programs_check(p);
+	pv = programs_provision(p);
+	if ((why = auto_config_ask(&pv, release_boot, p)) != NULL)
+		start_fail(p, "auto_config: %s", why);
+}
+
 /*
  * Enrolls the host if it has a ticket, or exits.  Returns a message for the log,
  * which the caller frees, or NULL.
@@ -146,7 +178,7 @@ configure(struct parent *p, int argc, char **argv)
 		configure(p, argc, argv);
 		return;
 	case CONFIG_ASK:
-		provision(p, auto_config_ask, "auto_config");
+		fetch_auto_config(p);
 		config_clear(&p->cfg);
 		configure(p, argc, argv);
 		return;

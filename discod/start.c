@@ -148,7 +148,8 @@ start_detach(struct parent *p)
 	char	c;
 	pid_t	pid;
 
-	if (p->cfg.foreground)
+	/* A process that holds the pid file has already detached. */
+	if (p->cfg.foreground || p->pid_fd != -1)
 		return;
 	if (pipe2(fds, O_CLOEXEC) == -1 || (pid = fork()) == -1)
 		start_fail(p, "cannot start in the background: %s; use -f to "

@@ -19,15 +19,18 @@
 #include "common/privsep/helper.h"
 #include "common/codec/json.h"
 #include "common/base/addr.h"
+#include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/ev.h"
 #include "discod/config/config_int.h"
 #include "discod/config/secrets.h"
 #include "discod/provision/auto_config.h"
 #include "discod/provision/helper_run.h"
 
 #define BLANK		" \t\r\n"
+#define GRACE_S		5	/* before the caller is told about the wait */
 #define PAUSE_MAX_S	30	/* between two rounds of the servers */
 
 /* ---- what is asked ---- */
@@ -183,8 +186,9 @@ get(const struct provision *p, bool all, bool *denied)
 }
 
 char *
-auto_config_ask(const struct provision *p)
+auto_config_ask(const struct provision *p, void (*waiting)(void *), void *arg)
 {
+	const uint64_t	 began_ns = ev_hrtime();
 	char		*why, *last = NULL;
 	unsigned	 pause_s = 1;
 	bool		 denied;
@@ -197,6 +201,8 @@ auto_config_ask(const struct provision *p)
 			    "until a server responds\n", why);
 		free(last);
 		last = why;
+		if ((ev_hrtime() - began_ns) / NS_PER_S >= GRACE_S)
+			waiting(arg);
 		sleep(pause_s);
 		pause_s = pause_s * 2 < PAUSE_MAX_S ? pause_s * 2 : PAUSE_MAX_S;
 	}

@@ -10,8 +10,10 @@
 /*
  * Handles CONFIG_ASK.  Retries with backoff until a server responds.  Returns
  * NULL, or if a server denied the request, a message that the caller frees.
+ * After the first few seconds, it calls waiting(arg) before each pause.
  */
-char *auto_config_ask(const struct provision *);
+char *auto_config_ask(const struct provision *, void (*waiting)(void *),
+    void *arg);
 
 /*
  * The body of a worker process: renews the certificate or, if all is set,
