@@ -86,6 +86,7 @@ struct census {
 	struct member_group	 flapping, unreachable, through_hubs;
 	uint64_t		 next_ns;
 	bool			 current;
+	bool			 separated;	/* there is a sign of a firewall */
 };
 
 /*

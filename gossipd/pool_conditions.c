@@ -149,6 +149,7 @@ count_reach(struct pool *p, const struct serf_member *m)
 	struct reach_report	 r = reach_report(serf_swim(p->serf), m->id->num);
 	char			 at[ADDR_TEXT_MAX];
 
+	c->separated |= r.unreachable || (r.flapping && r.missed_by != NULL);
 	if (r.through_hubs)
 		(void)group_add(&c->through_hubs, m);
 	if (r.unreachable && group_add(&c->unreachable, m))
@@ -234,6 +235,10 @@ report_members(struct pool *p)
 	    "and TCP probes");
 	report_group(p, CONDITION_MEMBERS_FLAPPING, &c->flapping,
 	    "failing and returning");
+	/* An empty text restores the usual advice, which is about firewalls. */
+	condition_advise(CONDITION_MEMBERS_FLAPPING, p->what, c->separated ? "" :
+	    "Look for restarts and stalls in the logs of these members, and "
+	    "run discoctl doctor on each of them.", NULL, NULL);
 	report_group(p, CONDITION_MEMBERS_RELAYED, &c->through_hubs,
 	    "replying to probes through the servers");
 	report_group(p, CONDITION_MEMBERS_FAILED, &c->failed,

@@ -472,7 +472,7 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 		to.member = y->member;
 		send_ack(s, &to, &(struct ml_ack){ .seq = y->their_seq });
 		if (y->member)
-			reach_relayed(s, y->target, y->requester);
+			reach_relayed(s, now, y->target, y->requester);
 	}
 	relay_drop(s, y);
 }

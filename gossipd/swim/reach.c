@@ -114,14 +114,19 @@ fill_bucket(const struct swim *s, struct record *x)
 }
 
 void
-reach_relayed(struct swim *s, uint32_t num, uint32_t requester)
+reach_relayed(struct swim *s, uint64_t now, uint32_t num, uint32_t requester)
 {
 	struct record	*x = record_of(s, num);
 
 	if (x == NULL)
 		return;
-	x->missed_by = requester;
-	x->missed_until = s->reach->now + RECENT;
+	/* A member that has just returned was down for the direct ping. */
+	if (s->view[num].state == SWIM_ALIVE &&
+	    swim_age_ms(&s->view[num], now) * NS_PER_MS >
+	    s->conf.probe_interval_ns) {
+		x->missed_by = requester;
+		x->missed_until = s->reach->now + RECENT;
+	}
 	if (hub_is_hub(s))
 		fill_bucket(s, x);
 }

@@ -31,7 +31,8 @@ void reach_probed(struct swim *, uint32_t num, bool direct);
 /* It replies through others, but not to a path check. */
 void reach_blocked(struct swim *, uint32_t num);
 /* This node has relayed its ack to the requester. */
-void reach_relayed(struct swim *, uint32_t num, uint32_t requester);
+void reach_relayed(struct swim *, uint64_t now, uint32_t num,
+    uint32_t requester);
 /* It is about to become suspect or dead. */
 void reach_accused(struct swim *, uint32_t num, enum swim_state);
 /* Serf calls this, because it lists a failed member for longer than SWIM. */

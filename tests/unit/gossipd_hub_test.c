@@ -196,6 +196,21 @@ START_TEST(a_member_that_keeps_returning_is_reported_for_a_while)
 }
 END_TEST
 
+START_TEST(a_restart_during_a_probe_is_no_sign_of_a_firewall)
+{
+	cluster(3, 1, false);
+	for (unsigned down_ms = 3000; down_ms < 5000; down_ms += 100) {
+		mesh_stop(&m.node[2]);
+		mesh_run(&m, down_ms);
+		ck_assert_ptr_null(mesh_exchange(mesh_start(&m, &m.node[2]),
+		    m.node, true));
+		mesh_run(&m, 10000);
+		ck_assert_ptr_null(report(0, 2).missed_by);
+	}
+	mesh_free(&m);
+}
+END_TEST
+
 START_TEST(relayed_members_are_listed_until_the_port_opens)
 {
 	cluster(7, 2, true);
@@ -228,5 +243,6 @@ UNIT_MAIN("gossipd_hub",
     without_servers_a_team_notices_only_its_own_deaths,
     unreachable_members_are_reported_until_the_port_opens,
     a_member_that_keeps_returning_is_reported_for_a_while,
+    a_restart_during_a_probe_is_no_sign_of_a_firewall,
     relayed_members_are_listed_until_the_port_opens,
     packet_loss_causes_no_warning)
