@@ -192,9 +192,8 @@ on_failure(struct shared_call *c, enum call_status status, const char *error)
 			str_set(&c->route.obstacle, "the servers run Consul, "
 			    "or a version of disco before 0.9");
 		run_local_only(c);
-	} else if (!lost && !err_is_not_executed(error))
-		finish(c, status, error, NULL, 0);
-	else if (now_ms(c) + RETRY_MS < c->end_ms && c->body.n <= RETRY_BYTES) {
+	} else if ((lost || err_is_not_executed(error)) &&
+	    now_ms(c) + RETRY_MS < c->end_ms && c->body.n <= RETRY_BYTES) {
 		c->uncertain |= lost;
 		c->route.read.allow_stale = true;
 		c->base.until = now_ms(c) + RETRY_MS;
