@@ -105,8 +105,10 @@ func resolve(server, service string) {
 		case len(found) == instances:
 			started = true
 			report("resolved", began, server, service)
-		case !started || service == "beating" && exists("silent"):
+		case !started:
+		case service == "beating" && exists("silent"):
 			started = false
+			report("expired", began, server, service)
 		case errors.As(err, &failure) && !failure.IsNotFound:
 			report("unanswered", began, server, err)
 		default:
