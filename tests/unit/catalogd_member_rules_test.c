@@ -123,9 +123,29 @@ START_TEST(only_the_service_named_consul_marks_a_server)
 }
 END_TEST
 
+START_TEST(a_server_that_failed_before_its_first_sync_is_not_external)
+{
+	struct register_request r = node_request("node2", OWN_ADDR);
+	struct node_service s = { .id = S("consul"), .service = S("consul") };
+	struct world w;
+
+	world_setup(&w);
+	strmap_put(&s.meta, "raft_version", "3");
+	r.id = S(OWN_ID);
+	r.service = &s;
+	ck_error(&w, "Catalog.Register", &register_request_schema, &r, NULL);
+	put_check(&w, "node2", "serfHealth", "", "critical");
+	ck_assert_int_eq(action(&w, "node2", OTHER_ADDR, OTHER_ID, MEMBER_ALIVE),
+	    ACTION_ORPHAN);
+	strmap_clear(&s.meta);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_member_rules",
     a_matching_member_decides_only_health,
     a_namesake_neither_revives_nor_removes_a_node,
     an_external_node_is_left_alone,
     a_new_member_is_not_a_server_until_it_is_verified,
-    only_the_service_named_consul_marks_a_server)
+    only_the_service_named_consul_marks_a_server,
+    a_server_that_failed_before_its_first_sync_is_not_external)

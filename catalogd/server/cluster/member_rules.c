@@ -37,9 +37,10 @@ listed_as_server(const struct server *srv, const struct node *n)
 
 /* The member has the node's name, but another ID or address. */
 static enum member_action
-namesake_action(const struct node *n, const struct health_check *health)
+namesake_action(const struct server *srv, const struct node *n,
+    const struct health_check *health)
 {
-	if (health == NULL || registered_by_agent(n))
+	if (health == NULL || registered_by_agent(n) || listed_as_server(srv, n))
 		return ACTION_ORPHAN;
 	/* Gossip creates the node and its check with one log entry. */
 	return n->modify_index == health->create_index ? ACTION_EXPIRE :
@@ -65,7 +66,7 @@ member_action(const struct server *srv, const struct member *m)
 
 	in_raft = membership_in_raft(srv, n->id, NULL);
 	if (!member_matches(m, n))
-		return in_raft ? ACTION_FAIL : namesake_action(n, health);
+		return in_raft ? ACTION_FAIL : namesake_action(srv, n, health);
 	if (alive)
 		return !in_raft && listed_as_server(srv, n) ? ACTION_DEMOTE :
 		    ACTION_PASS;
