@@ -39,7 +39,7 @@ SCHEMA_DECLARE(shared_change, SHARED_CHANGE)
 
 struct shared_check {
 	const struct health_check	*row;
-	/* A maintenance check has a TTL if it ends by itself. */
+	/* A maintenance check has a TTL if it ends automatically. */
 	struct check_definition		 definition;
 	/*
 	 * It is random, and new with each registration.  Only servers know it,

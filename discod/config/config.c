@@ -189,8 +189,8 @@ problems_text(const struct problems *p, char *err, size_t len)
 }
 
 /*
- * A reload can fail because it keeps the old value of a key.  That comes first,
- * because the other errors may tell the user to set the key.
+ * A reload can fail because it keeps the old value of a key.  That error
+ * comes first, because the others may advise setting the key.
  */
 static void
 name_skipped_keys(const struct strs *keys, struct problems *p)

@@ -30,7 +30,7 @@
 #include "discod/provision/helper_run.h"
 
 #define BLANK		" \t\r\n"
-#define GRACE_S		5	/* before the caller is told about the wait */
+#define GRACE_S		5	/* before the caller is notified of the wait */
 #define PAUSE_MAX_S	30	/* between two rounds of the servers */
 
 /* ---- what is asked ---- */
