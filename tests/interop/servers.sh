@@ -443,7 +443,7 @@ window	No cluster leader	there is none until the others have elected one, or the
 window	no cluster leader; entering degraded mode	the same
 window	rpc error making call: (EOF|stream closed|session shutdown)	what was asked of the one that was killed, or passed on to it; a write is not sent twice
 window	failed to get conn: (dial tcp .*connection refused|rpc error: lead thread)	the one that was killed, until another leads
-window	broken pipe	what Consul's agents still wrote to the one that was killed
+window	broken pipe|write: connection reset by peer	what Consul's agents still wrote to the one that was killed
 window	agent.server.raft: .*(connection refused|broken pipe|reset by peer|EOF)	Consul's servers, about the one that is down
 window	agent.server.raft: failed to (heartbeat|appendEntries) to	the same
 window	agent.server.raft: peer has newer term, stopping replication	a Consul server that comes back after it left
