@@ -46,17 +46,27 @@ start_as() {
 }
 # run_as NODE consul|disco [OPTION...]: runs an agent that is expected to exit.
 run_as() { on "$1" timeout "$HANGS_S" "${PROGRAM[$2]}" agent -config-file "$T/$1/consul.json" "${@:3}"; }
+# await_exit NODE: waits until the agent has stopped.  Consul discards a signal while it
+# starts, and sometimes hangs while it stops, so it is killed after a while, as by systemd.
+await_exit() {
+	local end=$((SECONDS + 90))
+	while [ "/proc/${PID[$1]}/exe" -ef "$CONSUL" ]; do
+		[ $SECONDS -lt $end ] || { say "Consul on $1 does not stop, and is killed"; crash_host "$1"; }
+		sleep 0.1
+	done
+	wait_stopped "${PID[$1]}"
+}
 # stop_with NODE KILL|TERM|leave|power
 stop_with() {
 	case $2 in
 	KILL) crash_host "$1" ;;
-	TERM) kill_wait "${PID[$1]}" ;;
+	TERM) check "$1 gets SIGTERM" kill "${PID[$1]}" && await_exit "$1" ;;
 	power) disk_power_cut "$1" ;;
 	leave)
 		# The agent's own token for this needs no leader.
 		on "$1" curl -s -m 60 -X PUT -H "X-Consul-Token: $LEAVE_TOKEN" \
 		    http://127.0.0.1:8500/v1/agent/leave >/dev/null
-		wait_stopped "${PID[$1]}" ;;
+		await_exit "$1" ;;
 	esac
 }
 

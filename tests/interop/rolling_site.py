@@ -81,8 +81,8 @@ class Host(Node):
         self.runs = self.ran = product
 
     def stop(self, how):
-        # While an agent starts, it has no API yet, and Consul discards signals.
-        if how == "leave" or (how, self.runs) == ("TERM", "consul"):
+        # An agent that is still starting has no API.
+        if how == "leave":
             self.await_log("Consul agent running!")
         shell("stop_with", self.name, how)
         self.runs = None
