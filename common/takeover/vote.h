@@ -29,9 +29,12 @@ SCHEMA_DECLARE(consul_tail, CONSUL_TAIL)
  * What a Consul server has left in its data directory.  ids has the node IDs of
  * all configurations that were read, and features describes each feature in use
  * that disco lacks.  doubts says where an import may differ from Consul.
+ * unused means that the server has never stored an entry, a snapshot or a vote.
+ * error is then set too, because there is nothing to import.
  */
 #define CONSUL_SUMMARY(F, T)						\
 	F(T, STR, , error, "Error", 0, NULL)				\
+	F(T, BOOL, , unused, "Unused", 0, NULL)				\
 	F(T, STRUCT, consul_tail, tail, "Tail", 0, NULL)		\
 	F(T, STRS, , ids, "IDs", 0, NULL)				\
 	F(T, STR, , doubts, "Doubts", 0, NULL)				\

@@ -83,7 +83,7 @@ find_newer_writes(const struct provision *pv, const struct log_outline *ours)
 	char			*why = NULL;
 
 	consul_summarize(pv, &s);
-	if (!str_empty(s.error))
+	if (!str_empty(s.error) && !s.unused)
 		xasprintf(&why, "cannot compare Consul's log with disco's: %s",
 		    s.error);
 	else if (s.tail.index > ours->conf_index)

@@ -144,24 +144,18 @@ check_features(struct parent *p, struct consul_summary *s, bool votes)
 
 /* Returns true if the log gives this server a vote. */
 static bool
-read_consul_log(struct parent *p)
+use_consul_log(struct parent *p, struct consul_summary *s)
 {
-	struct provision	 pv = programs_provision(p);
-	struct ballot		*b = p->ballot;
-	struct takeover_vote	*vote = &b->state.vote;
-	struct consul_summary	 s;
+	struct takeover_vote	*vote = &p->ballot->state.vote;
 	bool			 votes;
 
-	b->consul_lock = lock_consul_log(p);
-	consul_summarize(&pv, &s);
-	if (!str_empty(s.error) && !vote->follower)
-		start_fail(p, "data_dir: %s: %s", p->cfg.data_dir, s.error);
+	if (!str_empty(s->error) && !vote->follower)
+		start_fail(p, "data_dir: %s: %s", p->cfg.data_dir, s->error);
 	votes = vote->follower || vote->fenced ||
-	    !needs_no_vote(&p->cfg.agent, &s);
+	    !needs_no_vote(&p->cfg.agent, s);
 	if (!vote->follower)
-		check_features(p, &s, votes);
-	schema_copy(&consul_tail_schema, &vote->tail, &s.tail);
-	schema_clear(&consul_summary_schema, &s);
+		check_features(p, s, votes);
+	schema_copy(&consul_tail_schema, &vote->tail, &s->tail);
 	return votes;
 }
 
@@ -202,10 +196,23 @@ check_copy(struct parent *p)
 static bool
 find_vote(struct parent *p)
 {
-	if (p->cfg.restore_found)
-		return read_consul_log(p);
-	return p->ballot->state.vote.follower ||
-	    (has_copy(p) && !p->ballot->state.vote.fenced);
+	struct provision	 pv = programs_provision(p);
+	struct takeover_vote	*vote = &p->ballot->state.vote;
+	struct consul_summary	 s;
+	bool			 votes;
+
+	votes = vote->follower || (has_copy(p) && !vote->fenced);
+	if (!p->cfg.restore_found)
+		return votes;
+	p->ballot->consul_lock = lock_consul_log(p);
+	consul_summarize(&pv, &s);
+	if (s.unused && !vote->fenced) {
+		str_set(&p->cfg.restore, NULL);
+		p->cfg.restore_found = false;
+	} else
+		votes = use_consul_log(p, &s);
+	schema_clear(&consul_summary_schema, &s);
+	return votes;
 }
 
 void

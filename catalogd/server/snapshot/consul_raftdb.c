@@ -206,6 +206,7 @@ on_record(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
 /* The term is big-endian in raft.db, and little-endian in wal-meta.db. */
 struct term_reader {
 	bool		little_endian;
+	bool		has_voted;
 	uint64_t	term;
 };
 
@@ -215,6 +216,7 @@ on_setting(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
 {
 	struct term_reader	*t = arg;
 
+	t->has_voted |= mp_raw_is(key, keylen, "LastVoteTerm");
 	if (len != sizeof(t->term) || !mp_raw_is(key, keylen, "CurrentTerm"))
 		return 0;
 	for (size_t i = 0; i < len; i++)
@@ -245,6 +247,7 @@ replay_files(struct replay *r, const struct consul_log *log)
 	if (why != NULL)
 		rc = refuse(r, "%s: %s", log->wal ? "raft/wal/wal-meta.db" :
 		    "raft.db", why);
+	r->summary->unused = rc == 0 && r->last == 0 && !t.has_voted;
 	return rc;
 }
 

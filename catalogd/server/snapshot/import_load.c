@@ -278,6 +278,8 @@ load_consul(const struct origin_files *f, struct store **s,
 		export_snapshot(f->export, begin, &sum->tail, state, len);
 	index = consul_log_replay(*s, begin, state, len, &log, sum, err,
 	    errlen);
+	if (f->nsnapshots > 0)
+		sum->unused = false;
 	/* A server may have acknowledged entries that only this snapshot has. */
 	if (index != 0 && f->nsnapshots > 0 && (index < f->snapshot[0].index ||
 	    sum->tail.term < f->snapshot[0].term))
@@ -324,8 +326,8 @@ origin_load(const struct origin_files *f, struct store **s,
 	if (f->log != -1) {
 		index = load_consul(f, s, sum, err, errlen);
 		/* The copy is the later log, unless Consul has run since. */
-		if (index == 0 || f->copy == NULL ||
-		    f->copy->origin != copy_origin(sum))
+		if (f->copy == NULL || (!sum->unused && (index == 0 ||
+		    f->copy->origin != copy_origin(sum))))
 			return index;
 		store_free(*s);
 		*s = store_new();
