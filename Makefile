@@ -171,7 +171,7 @@ $(BUILD)/apid/page/%.gz: apid/page/%
 $(BUILD)/apid/page.o: $(patsubst %,$(BUILD)/%.gz,$(wildcard apid/page/*))
 $(BUILD)/apid/page.o: CFLAGS_apid = $(call embeds,apid/page/*)
 # The files that "discoctl manual" prints.  A tree without them builds too.
-MANUAL	 = $(sort $(wildcard docs/*.md docs/guides/*.md docs/reference/*.md \
+MANUAL	 = $(sort $(wildcard NEWS docs/*.md docs/guides/*.md docs/reference/*.md \
 	   man/*.[578] monitoring/* systemd/*.service))
 $(BUILD)/discoctl/manual.gz: $(MANUAL)
 	@mkdir -p $(@D)
