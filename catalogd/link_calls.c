@@ -526,9 +526,13 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 		return;
 	wb_init(&w, 0);
 	/* A request that was too stale must stay with the leader. */
-	if (c->old != NULL && all->frozen &&
-	    c->max_stale_ns == c->old->max_stale_duration) {
-		health_at_once(c->old, &w);
+	if (c->old != NULL && c->max_stale_ns == c->old->max_stale_duration) {
+		if (all->frozen)
+			health_at_once(c->old, &w);
+		else if (views_doubt_index(all->env.views, c->old))
+			health_wait_briefly(c->old, &w);
+	}
+	if (w.len > 0) {
 		body = w.p;
 		len = w.len;
 	}

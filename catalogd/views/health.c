@@ -11,6 +11,7 @@
 #include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
+#include "common/query/query_wait.h"
 #include "common/response/instance_match.h"
 #include "common/types/names.h"
 
@@ -32,6 +33,7 @@ struct old {
 	uint64_t		 until;		/* is corrected though they have */
 	uint64_t		 hash;		/* as it was corrected last */
 	uint64_t		 turn;		/* its index then */
+	uint64_t		 renewed;	/* the last index from renew() */
 };
 
 struct health {
@@ -96,6 +98,16 @@ health_at_once(const struct service_request *q, struct wbuf *w)
 	now.min_query_index = 0;
 	now.allow_stale = true;
 	schema_encode(&service_request_schema, &now, w);
+}
+
+void
+health_wait_briefly(const struct service_request *q, struct wbuf *w)
+{
+	struct service_request	brief = *q;
+
+	if (q->max_query_time <= 0 || q->max_query_time > QUERY_RESYNC_NS)
+		brief.max_query_time = QUERY_RESYNC_NS;
+	schema_encode(&service_request_schema, &brief, w);
 }
 
 bool
@@ -356,7 +368,7 @@ renew(struct health *h, struct old *o, const struct service_request *q,
 			a->nodes.item[kept++] = a->nodes.item[i];
 	a->nodes.n = kept;
 	k->list.each_row(k->list.reader, add_row, &r);
-	a->index = k->list.index;
+	a->index = o->renewed = k->list.index;
 	/* The instances that were kept are as old as before. */
 	if (kept == 0) {
 		o->at = k->list.at_ms;
@@ -367,6 +379,21 @@ renew(struct health *h, struct old *o, const struct service_request *q,
 	schema_encode(&indexed_check_service_nodes_schema, a, &o->body);
 	h->bytes += o->body.len;
 	weigh(h, o);
+}
+
+bool
+health_doubts_index(struct health *h, const struct service_request *q,
+    uint64_t now)
+{
+	struct wbuf	 key;
+	struct old	*o;
+
+	if (q->min_query_index == 0 || !health_recovering(h, now))
+		return false;
+	write_key(q, &key);
+	o = find(h, &key, now);
+	wb_free(&key);
+	return o != NULL && o->renewed == q->min_query_index;
 }
 
 /* ---- answers ---- */

@@ -26,6 +26,8 @@ void health_free(struct health *);
 bool health_takes_old(const struct service_request *);
 /* Writes the request so that it waits neither for news nor for a leader. */
 void health_at_once(const struct service_request *, struct wbuf *);
+/* Writes the request so that it waits for at most QUERY_RESYNC_NS. */
+void health_wait_briefly(const struct service_request *, struct wbuf *);
 
 /* The list that DNS follows, which may be newer than a saved response. */
 struct health_list {
@@ -73,5 +75,12 @@ void health_prune(struct health *, uint64_t now, uint64_t max_ms,
     health_token_fn *keep, void *arg);
 /* Was one given without a leader so lately that servers may be behind it? */
 bool health_recovering(const struct health *, uint64_t now);
+/*
+ * Returns true if the request's index is of a recent response that was made from
+ * the list of DNS.  A server can have other rows at that index, because DNS has
+ * another token, and this agent may have used outdated permissions.
+ */
+bool health_doubts_index(struct health *, const struct service_request *,
+    uint64_t now);
 
 #endif

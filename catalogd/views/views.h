@@ -140,6 +140,8 @@ void views_prune_answers(struct views *, uint64_t max_ms, health_token_fn *,
     void *arg);
 /* As health_recovering(). */
 bool views_recovering(const struct views *);
+/* As health_doubts_index(). */
+bool views_doubt_index(struct views *, const struct service_request *);
 /*
  * Reports that the servers authenticate registrations, with ACLs or only with
  * TLS.  That limits gossip from now on; see overlay.h.

@@ -285,6 +285,12 @@ views_recovering(const struct views *vs)
 	return health_recovering(vs->health, vs->ops.now(vs->ops.arg));
 }
 
+bool
+views_doubt_index(struct views *vs, const struct service_request *q)
+{
+	return health_doubts_index(vs->health, q, vs->ops.now(vs->ops.arg));
+}
+
 void
 views_answered(struct views *vs, const struct service_request *q, bool led,
     const uint8_t *body, size_t len)
