@@ -96,7 +96,8 @@ begun(const char *dir, bool found, const char *node_id, uint64_t *index,
 	struct store *s = NULL;
 	const char *why = "";
 
-	origin_read(o, true);
+	/* The emulator that RUN names has no seccomp. */
+	origin_read(o, str_empty(getenv("RUN")));
 	if ((st = origin_state(o, node_id, err, errlen)) != NULL) {
 		*index = st->index;
 		s = store_new();
