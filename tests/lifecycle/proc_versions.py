@@ -31,14 +31,18 @@ def _install_everywhere(cluster, package):
     cluster.package = package
 
 
-@procedure(when=lambda c: c.old, old_too=True, two_versions=True)
-def upgrade(cluster, rng):
-    _install_everywhere(cluster, cluster.new_package)
-
+def _wait_for_level(cluster):
+    """The leader raises the level shortly after the last server has been upgraded."""
     def raised():
         state = cluster.admin().read("/v1/disco/downgrade")
         require(state and state["Level"] == _name(cluster.package), "the level is %s" % state)
     eventually(raised)
+
+
+@procedure(when=lambda c: c.old, old_too=True, two_versions=True)
+def upgrade(cluster, rng):
+    _install_everywhere(cluster, cluster.new_package)
+    _wait_for_level(cluster)
 
 
 @procedure(when=lambda c: c.old, old_too=True, two_versions=True)
@@ -123,6 +127,7 @@ def downgrade_unprepared(cluster, rng):
             changed = before ^ _checksums(server)
             require(not changed, "%s refused to start, but changed %s" % (server, sorted(changed)))
             _install(cluster, cluster.new_package, [server] + servers[:done])
+            _wait_for_level(cluster)
             return "refused"
         eventually(require_healthy, server)
     _install(cluster, cluster.old_package, cluster.clients)
@@ -158,4 +163,5 @@ def restore_beside_old_server(cluster, rng):
         outcome = "accepted"
     invariants.check(cluster)
     _install(cluster, cluster.new_package, [follower])
+    _wait_for_level(cluster)
     return outcome
