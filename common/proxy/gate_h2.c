@@ -30,6 +30,7 @@ struct gate_h2 {
 	int32_t		 caller_id, app_id;	/* the two stream IDs */
 	struct message	 request, response;
 	bool		 responded;	/* A status was sent to the caller. */
+	bool		 closed;	/* The caller's stream has closed. */
 };
 
 /* ---- messages ---- */
@@ -242,7 +243,6 @@ on_chunk(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *p,
 	return 0;
 }
 
-/* Some clients fail a call if GOAWAY arrives before its trailers. */
 static int
 on_close(nghttp2_session *session, int32_t id, uint32_t error, void *arg)
 {
@@ -252,8 +252,7 @@ on_close(nghttp2_session *session, int32_t id, uint32_t error, void *arg)
 	if (session == g->app)
 		refuse(g, GATE_BAD_GATEWAY);
 	else if (id == g->caller_id)
-		(void)nghttp2_session_terminate_session(session,
-		    NGHTTP2_NO_ERROR);
+		g->closed = true;
 	return 0;
 }
 
@@ -335,6 +334,19 @@ send_all(nghttp2_session *session, struct wbuf *out)
 	    nghttp2_session_want_write(session));
 }
 
+/*
+ * Sends GOAWAY.  Some clients fail a call if it arrives before the trailers.
+ * No callback may do this, because nghttp2 can then go on parsing, and aborts
+ * the process at a frame of the wrong size.
+ */
+static void
+end_session(struct gate_h2 *g)
+{
+	(void)nghttp2_session_terminate_session(g->caller, NGHTTP2_NO_ERROR);
+	(void)send_all(g->caller, &g->gate.to_caller);
+	g->gate.done = true;
+}
+
 /* Each session can give the other something to send. */
 static void
 flush(struct gate_h2 *g)
@@ -344,6 +356,8 @@ flush(struct gate_h2 *g)
 		refuse(g, GATE_BAD_GATEWAY);
 	if (!send_all(g->caller, &g->gate.to_caller))
 		g->gate.done = true;
+	else if (g->closed)
+		end_session(g);
 }
 
 static void
