@@ -15,6 +15,7 @@ import threading
 import grpc
 import h2.config
 import h2.connection
+import h2.errors
 import h2.events
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent))
@@ -22,6 +23,7 @@ from told import told  # noqa: E402
 
 LARGE = 3000000
 PATIENCE = 180
+ONE_BYTE_SETTINGS = bytes.fromhex("000001 04 00 00000000 00")
 
 
 def body_for(path):
@@ -142,7 +144,31 @@ def ask_http2(address, *paths):
     return fields, body
 
 
+def send_bad_frame(address):
+    """
+    Closes the stream of a refused request, and sends a frame of the wrong size in the same packet.
+    Returns the error codes of the proxy's GOAWAY frames.
+    """
+    session = h2.connection.H2Connection()
+    session.initiate_connection()
+    session.send_headers(1, [(":method", "POST"), (":scheme", "http"),
+                             (":authority", "web,"), (":path", "/two")])
+    codes = []
+    with socket.create_connection(address, PATIENCE) as conn:
+        conn.sendall(session.data_to_send())
+        while data := conn.recv(65536):
+            for event in session.receive_data(data):
+                if isinstance(event, h2.events.StreamEnded):
+                    session.send_data(1, b"body", end_stream=True)
+                    conn.sendall(session.data_to_send() + ONE_BYTE_SETTINGS)
+                elif isinstance(event, h2.events.ConnectionTerminated):
+                    codes.append(event.error_code)
+    return codes
+
+
 def call_http2(address):
+    got = send_bad_frame(address)
+    told(got == [h2.errors.ErrorCodes.FRAME_SIZE_ERROR], "HTTP/2: a bad frame gets an error", got)
     whole = [(b":status", b"200"), (b"x-end", b"yes")]
     got = ask_http2(address, "/two")
     told(got == (whole, b"fine"), "HTTP/2: the path passes, with its trailers", got)
