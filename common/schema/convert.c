@@ -26,6 +26,11 @@ gotime_of(int64_t ns)
 		t.sec = ns / NS_PER_S + YEAR1_TO_UNIX;
 		t.nsec = (int32_t)(ns % NS_PER_S);
 	}
+	/* Before 1970 the remainder is negative, which the decoder refuses. */
+	if (t.nsec < 0) {
+		t.sec--;
+		t.nsec += NS_PER_S;
+	}
 	return t;
 }
 

@@ -420,6 +420,28 @@ START_TEST(times_are_as_go_marshals_them)
 }
 END_TEST
 
+START_TEST(times_before_1970_can_be_read_back)
+{
+	static const int64_t ns[] = {
+		INT64_MIN, -NS_PER_S - 1, -NS_PER_S, -1, 0, 1, INT64_MAX
+	};
+	struct every	 e = { 0 }, back;
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	for (size_t i = 0; i < NELEM(ns); i++) {
+		e.time = gotime_of(ns[i]);
+		wb_reset(&w);
+		schema_encode_lean(&every_schema, &e, &w);
+		ck_assert_int_eq(schema_decode_all(&every_schema, w.p, w.len,
+		    &back, NULL), 0);
+		ck_assert_int_eq(gotime_ns(&back.time), ns[i]);
+		schema_clear(&every_schema, &back);
+	}
+	wb_free(&w);
+}
+END_TEST
+
 START_TEST(a_copy_is_equal_and_its_own)
 {
 	struct every	 e, copy;
@@ -500,6 +522,7 @@ UNIT_MAIN("common_schema",
     a_value_of_any_type_nests_only_so_deep,
     a_nul_in_text_makes_no_other_name,
     times_are_as_go_marshals_them,
+    times_before_1970_can_be_read_back,
     a_copy_is_equal_and_its_own,
     maps_compare_whatever_their_order,
     vectors_grow_wherever_they_came_from)
