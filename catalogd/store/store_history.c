@@ -149,7 +149,7 @@ row_new(struct history_row *r)
 	p = xmalloc(sizeof(*p) + n + strlen(owner) + 1);
 	p->size = ROW_BYTES + n;
 	p->owner = memcpy(p->text + n, owner, strlen(owner) + 1);
-	/* All versions store a time before 1970 as no time. */
+	/* Older servers store 0 for a time before 1970, and all must agree. */
 	p->at = gotime_ns(&r->time) > 0 ? gotime_ns(&r->time) : 0;
 	p->index = r->index;
 	for (i = 0, to = p->text; i < NELEM(texts); to += len[i++])

@@ -335,8 +335,8 @@ send_all(nghttp2_session *session, struct wbuf *out)
 }
 
 /*
- * Sends GOAWAY.  Some clients fail a call if it arrives before the trailers.
- * No callback may do this, because nghttp2 can then go on parsing, and aborts
+ * Sends GOAWAY, which some clients accept only after the trailers.  Never call
+ * this from a callback: nghttp2 can go on parsing afterwards, and then aborts
  * the process at a frame of the wrong size.
  */
 static void

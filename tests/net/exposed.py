@@ -151,6 +151,7 @@ def send_bad_frame(address):
     """
     session = h2.connection.H2Connection()
     session.initiate_connection()
+    # The comma in the authority makes the proxy refuse the request before its body arrives.
     session.send_headers(1, [(":method", "POST"), (":scheme", "http"),
                              (":authority", "web,"), (":path", "/two")])
     codes = []
