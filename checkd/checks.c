@@ -32,6 +32,7 @@
 #define STAGGER_MS	2	/* Many of them can share one listen queue. */
 #define RETRY_MIN_MS	1000
 #define SETTLE_MS	8000	/* for the agent and its services to start */
+#define REPEAT_MAX_MS	30000	/* after a timeout that was ignored */
 
 struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
@@ -45,6 +46,8 @@ struct check {
 	struct probe		*probe;		/* NULL: waits for its time */
 	uint64_t		 began_ns;	/* of the last run; 0: none */
 	uint64_t		 restored_ms;	/* its first run, if settling */
+	uint64_t		 timeout_at_ms;	/* of the last run */
+	bool			 early;		/* see timed_out_early() */
 	bool			 settling;	/* see retry_restored() */
 	struct msg_result	 last;		/* told; id NULL: none yet */
 	uint64_t		 nruns, in_row;
@@ -257,16 +260,52 @@ retry_restored(struct check *c, const char *status, uint64_t now)
 	return c->settling;
 }
 
+/*
+ * Restored checks start together, and can overload a target that they share.
+ * That also affects a regular run which follows closely.  Returns true if such
+ * a run has timed out.  Call this before sched_done().
+ */
+static bool
+timed_out_early(const struct check *c, const char *status, uint64_t now)
+{
+	uint64_t	 age = c->sched.due_ms - c->restored_ms;
+
+	return c->early && age <= SETTLE_MS && age < c->sched.interval_ms &&
+	    str_equal(status, critical) && now >= c->timeout_at_ms;
+}
+
+/* Repeats that run once.  The target first gets time to empty its queue. */
+static void
+repeat_early(struct check *c, uint64_t now)
+{
+	uint64_t	 span = c->sched.interval_ms;
+	uint64_t	 pause = probe_timeout_ms(&c->def);
+
+	if (span > REPEAT_MAX_MS)
+		span = REPEAT_MAX_MS;
+	if (pause > span / 4)
+		pause = span / 4;
+	c->early = false;
+	sched_repeat(&c->checks->sched, &c->sched, now + pause, now + span);
+	log_debug("check %s: timed out just after a restart; repeating it",
+	    c->def.id);
+}
+
 static void
 on_result(const char *status, const char *output, void *arg)
 {
 	struct check	*c = arg;
 	struct checks	*cs = c->checks;
 	const char	*reached = NULL;
+	uint64_t	 now = ev_now(cs->ev);
+	bool		 repeat = timed_out_early(c, status, now);
 
 	release_slot(c);
-	sched_done(&cs->sched, &c->sched, ev_now(cs->ev));
-	if (retry_restored(c, status, ev_now(cs->ev)) && c->def.needs_agent)
+	sched_done(&cs->sched, &c->sched, now);
+	if (repeat) {
+		repeat_early(c, now);
+		status = NULL;
+	} else if (retry_restored(c, status, now) && c->def.needs_agent)
 		status = NULL;
 	if (status != NULL) {
 		count(c, status);
@@ -288,6 +327,9 @@ on_start(void *arg)
 	struct check	*c = arg;
 
 	c->began_ns = ev_hrtime();
+	/* The margin is for execd and dockd, which have their own timers. */
+	c->timeout_at_ms = ev_now(c->checks->ev) +
+	    probe_timeout_ms(&c->def) * 19 / 20;
 	c->probe = probe_start(c->checks->prober, &c->def, on_result, c);
 }
 
@@ -333,6 +375,7 @@ confirm_restored(struct checks *cs, struct check *c)
 	sched_advance(&cs->sched, &c->sched, cs->stagger_ms);
 	cs->stagger_ms += STAGGER_MS;
 	c->restored_ms = c->sched.due_ms;
+	c->early = true;
 	c->settling = !str_equal(c->def.status, critical);
 }
 

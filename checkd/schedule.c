@@ -105,6 +105,21 @@ sched_advance(struct sched *s, struct sched_entry *e, uint64_t at_ms)
 	move_up(s, e->slot, e);
 }
 
+void
+sched_repeat(struct sched *s, struct sched_entry *e, uint64_t from_ms,
+    uint64_t to_ms)
+{
+	uint64_t	 at_ms;
+
+	at_ms = from_ms + rng_next(&s->rng) % (to_ms - from_ms + 1);
+	if (at_ms < e->due_ms)
+		sched_advance(s, e, at_ms);
+	else {
+		e->due_ms = at_ms;
+		move_down(s, e->slot, e);
+	}
+}
+
 struct sched_entry *
 sched_take(struct sched *s, uint64_t now)
 {

@@ -37,6 +37,12 @@ void sched_add(struct sched *, struct sched_entry *, uint64_t interval_ms,
     bool early, uint64_t now);
 /* Gives a waiting entry an extra run at that time, unless it is due earlier. */
 void sched_advance(struct sched *, struct sched_entry *, uint64_t at_ms);
+/*
+ * Moves the next run of a waiting entry to a random time from from_ms to to_ms.
+ * If a regular run was due before that, the cadence starts anew there.
+ */
+void sched_repeat(struct sched *, struct sched_entry *, uint64_t from_ms,
+    uint64_t to_ms);
 void sched_remove(struct sched *, struct sched_entry *);
 /* Takes out one that is due, for sched_done() or sched_remove(); or NULL. */
 struct sched_entry *sched_take(struct sched *, uint64_t now);

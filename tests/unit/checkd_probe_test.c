@@ -7,6 +7,7 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sched.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -740,6 +741,42 @@ START_TEST(result_is_told_once_while_it_stays)
 }
 END_TEST
 
+/* Returns the number of connections that a listener has queued. */
+static unsigned
+count_connections(int fd)
+{
+	struct pollfd	 p = { fd, POLLIN, 0 };
+	unsigned	 n;
+
+	for (n = 0; poll(&p, 1, 0) == 1; n++)
+		ck_assert_int_eq(close(accept(fd, NULL, NULL)), 0);
+	return n;
+}
+
+START_TEST(only_the_second_timeout_of_a_restored_check_counts)
+{
+	struct world	 w;
+	struct msg_check c;
+	uint16_t	 port;
+	int		 fd;
+
+	for (unsigned restored = 0; restored <= 1; restored++) {
+		world_init(&w);
+		fd = listen_any(&port);
+		c = (struct msg_check){ .id = xstrdup("a"), .kind = CHECK_HTTP,
+		    .status = xstrdup("passing"), .unconfirmed = restored,
+		    .interval = NS_PER_S, .timeout = 500 * NS_PER_MS };
+		xasprintf(&c.target, "http://127.0.0.1:%u/", port);
+		checks_set(w.checks, &c);
+		spin(&w, 1, UNIT_HANG_MS);
+		ck_assert_pstr_eq(w.status, "critical");
+		ck_assert_uint_eq(count_connections(fd), 1 + restored);
+		close(fd);
+		world_clear(&w);
+	}
+}
+END_TEST
+
 START_TEST(check_told_again_keeps_its_place_and_repeats_its_result)
 {
 	struct world	 w;
@@ -898,6 +935,7 @@ END_TEST
 
 UNIT_MAIN("checkd_probe",
     a_congested_link_gets_one_result_of_a_check,
+    only_the_second_timeout_of_a_restored_check_counts,
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
     no_form_of_url_escapes_the_allowed_targets,
