@@ -52,6 +52,7 @@ struct check {
 	struct msg_result	 last;		/* told; id NULL: none yet */
 	uint64_t		 nruns, in_row;
 	const char		*found;		/* by the last run */
+	uint64_t		 found_ns;	/* when that run began */
 	int64_t			 latency_ns;
 	bool			 seen;
 };
@@ -238,6 +239,7 @@ count(struct check *c, const char *status)
 	    c->in_row + 1 : 1;
 	c->found = bad ? critical : strcmp(status, warning) == 0 ? warning :
 	    passing;
+	c->found_ns = c->began_ns;
 	c->nruns++;
 }
 
@@ -476,6 +478,8 @@ run_of(const struct check *c, uint64_t now, struct check_run *r)
 	r->found = xstrdup(c->found);
 	r->in_row = c->in_row;
 	r->latency = c->latency_ns;
+	if (c->nruns > 0)
+		r->result_age = (int64_t)(ev_hrtime() - c->found_ns);
 	if (c->began_ns != 0)
 		r->ago = (int64_t)(ev_hrtime() - c->began_ns);
 	if (c->probe == NULL && c->sched.due_ms > now)

@@ -22,6 +22,7 @@
 #include "common/privsep/method.h"
 #include "common/response/consul_version.h"
 #include "common/types/agent.h"
+#include "common/types/names.h"
 #include "common/types/phase.h"
 
 /* ---- leaving, reading the configuration ---- */
@@ -494,7 +495,7 @@ ep_agent_check_update(struct request *r)
 	schema_clear(&check_update_schema, &body);
 }
 
-/* ?enable= and ?reason=, and disco's own ?for=10m; -1: replied. */
+/* ?enable= and ?reason=, and disco's own ?for=10m and ?restart; -1: replied. */
 static int
 maintenance_params(struct request *r, struct agent_maintenance *q)
 {
@@ -515,7 +516,8 @@ maintenance_params(struct request *r, struct agent_maintenance *q)
 		    "positive duration such as 30m", lasts);
 		return -1;
 	}
-	str_set(&q->reason, params_get(&r->params, "reason"));
+	str_set(&q->reason, params_get(&r->params, "restart") != NULL ?
+	    RESTART_NOTES : params_get(&r->params, "reason"));
 	return 0;
 }
 

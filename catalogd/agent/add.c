@@ -148,6 +148,7 @@ agent_check_add(struct agent *a, struct new_check *n, uint64_t now)
 		else {
 			/* Any token may take the ID of a deleted check. */
 			agent_past_free(c);
+			c->updated_ms = 0;
 			agent_untold_set(&c->untold, NULL, now);
 		}
 		if (c->source == AGENT_REMOTE && n->source == AGENT_FILE)

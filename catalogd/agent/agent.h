@@ -138,6 +138,7 @@ struct local_check {
 	uint64_t		 critical_ms;
 	uint64_t		 reap_ms;	/* 0: never */
 	uint64_t		 ttl_at;	/* AGENT_NEVER: not running */
+	uint64_t		 updated_ms;	/* of a TTL check; 0: never */
 	uint64_t		 defer_at;	/* output waits to be sent */
 	uint64_t		 until;		/* maintenance: ends by itself */
 	uint64_t		 due_at;	/* the first of these three */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/maintenance.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
@@ -236,6 +237,7 @@ agent_admit_maintenance(struct agent *a, const struct acl *acl,
     const struct agent_maintenance *m, struct agent_error *err)
 {
 	const struct local_service	*s = agent_service_find(a, m->service_id);
+	const struct local_check	*c;
 	struct health_check		 chk = { .notes = m->reason };
 	size_t				 gain = 0;
 
@@ -243,7 +245,8 @@ agent_admit_maintenance(struct agent *a, const struct acl *acl,
 		return 0;
 	chk.service_id = s->svc.id;
 	xasprintf(&chk.check_id, SERVICE_MAINTENANCE "%s", s->svc.id);
-	if (agent_check_find(a, chk.check_id) == NULL)
+	if ((c = agent_check_find(a, chk.check_id)) == NULL ||
+	    agent_maintenance_is_restart(c->chk.notes))
 		gain = agent_check_gain(a, &chk, &s->svc, NULL);
 	free(chk.check_id);
 	return agent_admit_checks(a, acl, s->owner, gain, err);

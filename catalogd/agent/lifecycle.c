@@ -158,6 +158,7 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	    (uint64_t)c->def.output_max_size);
 	agent_set_state(a, c, u->status, output, now);
 	agent_ttl_start(a, c, true, now);
+	c->updated_ms = now;
 	free(output);
 	alias_update_stale(a, now);
 	return 0;

@@ -26,7 +26,16 @@ agent_maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
 	agent_check_schedule(a, c);
 }
 
-/* Starts maintenance mode. If it is already on, only its end can change. */
+bool
+agent_maintenance_is_restart(const char *reason)
+{
+	return str_equal(reason, RESTART_NOTES);
+}
+
+/*
+ * Starts maintenance mode. If it is already on, only its end can change, unless
+ * a restart has begun it.
+ */
 static void
 maintenance_on(struct agent *a, struct local_service *s, const char *id,
     const struct agent_maintenance *m, const char *token, uint64_t now)
@@ -38,7 +47,8 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	struct local_check	*c, extended;
 	struct new_check	 n;
 
-	if ((c = agent_check_find(a, id)) != NULL) {
+	if ((c = agent_check_find(a, id)) != NULL &&
+	    !agent_maintenance_is_restart(c->chk.notes)) {
 		extended = *c;
 		extended.until = until;
 		if (lasts > 0 && a->staging)
@@ -69,8 +79,7 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	}
 	c = agent_check_add(a, &n, now);
 	lost_check_registered(a, c);
-	if (lasts > 0)
-		agent_maintenance_until(a, c, until);
+	agent_maintenance_until(a, c, until);
 	agent_log(a, c->owner, false, "%s %s: entered maintenance mode",
 	    s != NULL ? "service" : "node",
 	    s != NULL ? s->svc.id : a->conf.node_name);
@@ -113,6 +122,11 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		id = xstrdup(NODE_MAINTENANCE);
 	if ((c = agent_check_find(a, id)) == NULL && s != NULL)
 		c = lost_placeholder(a, id, s->svc.id);
+	if (c != NULL && agent_maintenance_is_restart(m->reason) &&
+	    !agent_maintenance_is_restart(c->chk.notes)) {
+		free(id);
+		return 0;
+	}
 	if (m->enable)
 		maintenance_on(a, s, id, m, token, now);
 	else if (c != NULL && a->staging)

@@ -110,6 +110,8 @@ SCHEMA_DECLARE(check_change, CHECK_CHANGE)
 	F(T, UINT, , in_row, "InRow", 0, NULL)				\
 	F(T, DUR, , latency, "Latency", S_DURTEXT, NULL)		\
 	F(T, DUR, , ago, "LastRunAgo", S_DURTEXT, NULL)			\
+	/* Since the run of LastFound began, or since a TTL's update. */ \
+	F(T, DUR, , result_age, "ResultAge", S_DURTEXT, NULL)		\
 	F(T, DUR, , next, "NextRunIn", S_DURTEXT, NULL) /* TTL: it expires;
 					maintenance: it ends */		\
 	F(T, LIST, check_change, changes, "Changes", S_EMPTY, NULL)

@@ -380,6 +380,7 @@ SCHEMA_DECLARE(msg_result, MSG_RESULT)
 					same sort */			\
 	F(T, DUR, , latency, "latency", S_OPT, NULL)			\
 	F(T, DUR, , ago, "ago", S_OPT, NULL)	/* the last began */	\
+	F(T, DUR, , result_age, "result_age", S_OPT, NULL)		\
 	F(T, DUR, , next, "next", S_OPT, NULL)	/* the next begins in */
 SCHEMA_DECLARE(check_run, CHECK_RUN)
 #define MSG_CHECK_RUNS(F, T)						\

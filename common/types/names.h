@@ -32,6 +32,8 @@
 /* The check that puts a service into maintenance mode. */
 #define MAINTENANCE_TYPE	"maintenance"
 #define SERVICE_MAINTENANCE_NAME "Service Maintenance Mode"
+/* This reason marks the maintenance of a restart, which yields to any other. */
+#define RESTART_NOTES		"Planned restart (maint -restart)"
 #define SERVICE_MAINTENANCE_NOTES					\
 	"Maintenance mode is enabled for this service, but no reason "	\
 	"was provided. This is a default message."

@@ -8,10 +8,13 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/maint_wait.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
+
+#define NO_WAIT	INT64_MIN
 
 static int
 key_cmp(const void *a, const void *b)
@@ -193,9 +196,24 @@ maint_show(struct ctl *c)
 	return 0;
 }
 
+static bool
+is_in_maintenance(struct ctl *c, const char *escaped_id)
+{
+	struct answer	 ans;
+	char		*path;
+	int		 rc;
+
+	xasprintf(&path, "/v1/disco/checks/" SERVICE_MAINTENANCE "%s",
+	    escaped_id);
+	rc = request(c, "GET", path, NULL, NULL, &ans);
+	answer_free(&ans);
+	free(path);
+	return rc == 0;
+}
+
 static int
 maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
-    int64_t lasts)
+    int64_t lasts, bool restart)
 {
 	struct answer	 ans;
 	const char	*flag;
@@ -214,10 +232,15 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	else
 		xasprintf(&path, "/v1/agent/maintenance?enable=%s%s%s", flag,
 		    why, end);
+	if (restart)
+		add_param(&path, "restart", "true");
 	xasprintf(&what, "%s %s maintenance", enable ? "enabling" :
 	    "disabling", service != NULL ? "service" : "node");
 	rc = request(c, "PUT", path, NULL, what, &ans);
-	if (rc == 0 && service != NULL)
+	if (rc == 0 && restart && !enable && is_in_maintenance(c, id))
+		printf("Service maintenance stays enabled for \"%s\", because "
+		    "it was not begun with -restart\n", service);
+	else if (rc == 0 && service != NULL)
 		printf("Service maintenance is now %s for \"%s\"\n",
 		    enable ? "enabled" : "disabled", service);
 	else if (rc == 0)
@@ -235,8 +258,9 @@ int
 cmd_maint(struct ctl *c, int argc, char **argv)
 {
 	bool			 enable = false, disable = false;
+	bool			 restart = false;
 	const char		*reason = NULL, *service = NULL, *bad = NULL;
-	int64_t			 lasts = 0;
+	int64_t			 lasts = 0, wait = NO_WAIT;
 	const struct opt	 opts[] = {
 		{ "disable", OPT_FLAG, &disable, NULL,
 		  "End the maintenance.", NULL },
@@ -247,9 +271,15 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		  "time.", NULL },
 		{ "reason", OPT_STR, &reason, "<string>",
 		  "With -enable, record this explanation.", NULL },
+		{ "restart", OPT_FLAG, &restart, NULL,
+		  "Start or end the maintenance of a planned restart, and "
+		  "leave any other maintenance of the service unchanged.", NULL },
 		{ "service", OPT_STR, &service, "<string>",
 		  "Apply to the service with this ID instead of the whole "
 		  "node.", NULL },
+		{ "wait", OPT_DUR, &wait, "<duration>",
+		  "With -disable, first wait up to this long until each check "
+		  "of the service has succeeded again.", NULL },
 		{ 0 }
 	};
 	int			 rc;
@@ -266,13 +296,21 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		bad = "The -for option requires a positive duration";
 	else if (!enable && !disable && service != NULL)
 		bad = "Service requires either -enable or -disable";
+	else if (wait != NO_WAIT && (!disable || str_empty(service)))
+		bad = "The -wait option requires -disable and -service";
+	else if (wait != NO_WAIT && wait <= 0)
+		bad = "The -wait option requires a positive duration";
+	else if (restart && (str_empty(service) || reason != NULL))
+		bad = "The -restart option requires -service, and no -reason";
 	if (bad != NULL) {
 		fprintf(stderr, "%s\n", bad);
 		return 1;
 	}
 	if (!enable && !disable)
 		return maint_show(c);
-	return maint_set(c, service, enable, reason, lasts);
+	if (wait != NO_WAIT && maint_wait(c, service, wait) == -1)
+		return 1;
+	return maint_set(c, service, enable, reason, lasts, restart);
 }
 
 /* "3.4 MB": figures of memory as a person reads them. */

@@ -136,6 +136,15 @@ socket_address(struct ctl *c, const char *path)
 	return NULL;
 }
 
+void
+socket_forget(struct ctl *c)
+{
+	installation_expire();
+	c->socket_use = SOCKET_UNKNOWN;
+	c->socket_addr[0] = '\0';
+	c->has_tickets = c->port_used = false;
+}
+
 bool
 socket_switch(struct ctl *c)
 {

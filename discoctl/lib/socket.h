@@ -34,6 +34,11 @@ const char *socket_address(struct ctl *, const char *path);
 /* Returns the address of this host's socket, whether or not it exists. */
 const char *socket_default(const struct ctl *);
 /*
+ * Lets the next request choose again, as in a new command.  The caller must
+ * discard everything that it has taken from earlier responses.
+ */
+void socket_forget(struct ctl *);
+/*
  * Sends all further requests to the socket, without a token.  Returns false,
  * and changes nothing, unless the socket leads to the same agent as before.
  */

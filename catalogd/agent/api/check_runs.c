@@ -80,6 +80,8 @@ add_check(struct api_request *r, const struct local_check *c,
 	    r->now);
 	add_changes(c->past, ops->wall_ns == NULL ? 0 :
 	    ops->wall_ns(ops->arg), r->now, out);
+	if (c->kind == CHECK_TTL && c->updated_ms != 0)
+		out->result_age = until_ns(r->now + 1, c->updated_ms);
 	if (run == NULL)
 		return;
 	out->running = run->running;
@@ -88,6 +90,7 @@ add_check(struct api_request *r, const struct local_check *c,
 	out->in_row = run->in_row;
 	out->latency = run->latency;
 	out->ago = run->ago;
+	out->result_age = run->result_age;
 	out->next = run->next;
 }
 

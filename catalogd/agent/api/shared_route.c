@@ -11,6 +11,7 @@
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/shared_route.h"
+#include "catalogd/agent/maintenance.h"
 #include "common/model/shared.h"
 
 static void *
@@ -153,7 +154,9 @@ set_maintenance(const struct api_request *r, struct shared_route *route)
 {
 	const struct agent_maintenance	*q = r->body;
 
-	if (write_service(r, SHARED_MAINTENANCE, q->service_id, route) ==
+	/* The servers lack the rules for the maintenance of a restart. */
+	if (agent_maintenance_is_restart(q->reason) ||
+	    write_service(r, SHARED_MAINTENANCE, q->service_id, route) ==
 	    SHARED_WAY_LOCAL)
 		return SHARED_WAY_LOCAL;
 	route->write.maintenance = duplicate(r->schema, q);
