@@ -124,6 +124,8 @@ on_start(struct child *c, void *arg)
 	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
 	    k);
+	if (k->conf.fast_checks)
+		checks_enable_fast(k->checks);
 	start_external(k, rng_next(&rng));
 	k->fetches = fetches_new(&k->prober.net, k->system, checkd_fetched, k);
 	resolver_link(k->prober.net.resolver, child_link(c, PROC_DNSD));

@@ -15,6 +15,8 @@
 #include "common/base/log_output.h"
 #include "common/base/util.h"
 #include "checkd/checks.h"
+#include "checkd/fast.h"
+#include "checkd/listeners.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
 #include "common/net/capacity.h"
@@ -55,6 +57,9 @@ struct check {
 	uint64_t		 found_ns;	/* when that run began */
 	int64_t			 latency_ns;
 	bool			 seen;
+	bool			 dialed;	/* in this run */
+	struct fast		 fast;
+	struct listener_watch	*watch;		/* or NULL */
 };
 RB_HEAD(check_tree, check);
 
@@ -71,6 +76,8 @@ struct checks {
 	checks_result_fn	*fn;
 	void			*arg;
 	bool			 stopped;
+	bool			 fast;		/* enable_fast_checks */
+	struct listeners	*listeners;	/* or NULL */
 };
 
 static int
@@ -174,6 +181,7 @@ check_free(struct check *c)
 
 	probe_end(c);
 	poller_forget(&c->result);
+	listeners_unwatch(cs->listeners, &c->watch);
 	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
 	RB_REMOVE(check_tree, &cs->tree, c);
@@ -194,9 +202,63 @@ checks_free(struct checks *cs)
 		check_free(c);
 	sched_clear(&cs->sched);
 	cs->prober->net.slots = NULL;
+	cs->prober->net.dialed = NULL;
+	listeners_free(cs->listeners);
 	limit_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
+}
+
+/* ---- fast checks ---- */
+
+static void
+on_listener_changed(void *arg)
+{
+	struct check	*c = arg;
+	struct checks	*cs = c->checks;
+	uint64_t	 now = ev_now(cs->ev);
+
+	/* A running check is not scheduled, and gets its extra run afterwards. */
+	if (fast_listener_changed(&c->fast, now) && c->sched.slot != 0) {
+		sched_advance(&cs->sched, &c->sched, now);
+		arm(cs);
+	}
+}
+
+/* Only a run's first connection counts, because a redirect leads elsewhere. */
+static void
+on_dialed(const struct msg_check *def, int fd, void *arg)
+{
+	struct checks	*cs = arg;
+	struct check	*c = check_find(cs, def->id);
+
+	if (!c->fast.enabled || c->dialed)
+		return;
+	c->dialed = true;
+	fast_connected(&c->fast, fd == -1, ev_now(cs->ev));
+	if (fd != -1 && cs->listeners != NULL)
+		listeners_watch(cs->listeners, &c->watch, fd, c);
+}
+
+static enum fast_result
+fast_result_of(const struct check *c, const char *status, uint64_t now)
+{
+	if (status == NULL)
+		return FAST_WITHHELD;
+	if (strcmp(status, critical) != 0)
+		return FAST_SUCCEEDED;
+	return now >= c->timeout_at_ms ? FAST_TIMED_OUT : FAST_FAILED;
+}
+
+void
+checks_enable_fast(struct checks *cs)
+{
+	cs->fast = true;
+	cs->prober->net.dialed = on_dialed;
+	cs->prober->net.dialed_arg = cs;
+	if ((cs->listeners = listeners_new(cs->ev, on_listener_changed)) == NULL)
+		log_warn("enable_fast_checks: only regular runs will notice "
+		    "a closed port, because NETLINK_SOCK_DIAG is unavailable");
 }
 
 /* ---- results ---- */
@@ -318,6 +380,8 @@ on_result(const char *status, const char *output, void *arg)
 	else if (status != NULL)
 		log_debug("check %s: %s, but the threshold is not reached yet",
 		    c->def.id, status);
+	sched_advance(&cs->sched, &c->sched,
+	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
 	arm(cs);
 }
 
@@ -332,6 +396,8 @@ on_start(void *arg)
 	/* The margin is for execd and dockd, which have their own timers. */
 	c->timeout_at_ms = ev_now(c->checks->ev) +
 	    probe_timeout_ms(&c->def) * 19 / 20;
+	c->dialed = false;
+	fast_run_began(&c->fast);
 	c->probe = probe_start(c->checks->prober, &c->def, on_result, c);
 }
 
@@ -404,7 +470,9 @@ check_new(struct checks *cs, struct msg_check *def)
 	    c->def.interval > NS_PER_MS ?
 	    (uint64_t)(c->def.interval / NS_PER_MS) : 1000, c->def.failing,
 	    ev_now(cs->ev));
-	if (c->def.unconfirmed)
+	/* A new fast check gets the same early run as a restored one. */
+	if ((cs->fast && fast_init(&c->fast, &c->def, ev_now(cs->ev))) ||
+	    c->def.unconfirmed)
 		confirm_restored(cs, c);
 	arm(cs);
 }

@@ -13,6 +13,8 @@ typedef void checks_result_fn(const struct msg_result *, void *arg);
 struct checks *checks_new(struct ev *, struct prober *, uint64_t seed,
     checks_result_fn *, void *arg);
 void checks_free(struct checks *);	/* no callbacks */
+/* Call this before the first check is set, and before the sandbox closes. */
+void checks_enable_fast(struct checks *);
 
 /* A whole set begins and ends: what was not in it is gone. */
 void checks_begin(struct checks *);

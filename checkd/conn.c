@@ -241,11 +241,13 @@ on_io(void *arg)
 }
 
 static void
-on_dial(int fd, const char *error, void *arg)
+on_dial(int fd, bool refused, const char *error, void *arg)
 {
 	struct conn	*c = arg;
 
 	c->dial = NULL;
+	if (c->net->dialed != NULL && c->check != NULL && (fd != -1 || refused))
+		c->net->dialed(c->check, fd, c->net->dialed_arg);
 	if (fd == -1) {
 		down(c, error);
 		return;

@@ -19,6 +19,10 @@ struct net {
 	struct mesh_guard	*guard;
 	struct limit		*slots;		/* set by checks_new() */
 	struct nets		 allow;
+	/* If set, it borrows each socket of a check, or gets -1 if refused. */
+	void			(*dialed)(const struct msg_check *, int fd,
+				    void *arg);
+	void			*dialed_arg;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and
 	 * their output must not quote the target.

@@ -39,7 +39,7 @@ struct dial {
 	size_t			 nslots;	/* charged by this dial */
 	char			 host[256], zone[16];
 	uint16_t		 port;
-	bool			 external;
+	bool			 external, refused;
 	struct sockaddr_storage	 addrs[RESOLVER_ADDRS_MAX];
 	struct attempt		 tries[RESOLVER_ADDRS_MAX];
 	size_t			 n, nbegun, nfailed;
@@ -94,13 +94,14 @@ on_job(void *arg)
 	struct dial	*d = arg;
 	dial_fn		*fn = d->fn;
 	int		 fd = d->fd;
+	bool		 refused = d->refused;
 	char		 error[ERROR_MAX];
 
 	arg = d->arg;
 	memcpy(error, d->error, sizeof(error));
 	d->fd = -1;
 	dial_cancel(d);
-	fn(fd, fd == -1 ? error : NULL, arg);
+	fn(fd, refused, fd == -1 ? error : NULL, arg);
 }
 
 static bool
@@ -124,6 +125,7 @@ dial_failed(struct dial *d)
 	for (i = 0; i < d->nbegun; i++)
 		if (d->tries[i].refusal != NULL)
 			told = i;
+	d->refused = d->tries[told].error == ECONNREFUSED;
 	(void)snprintf(d->error, sizeof(d->error), "dial tcp %s: connect: %s",
 	    addr_text(&d->addrs[told], addr, sizeof(addr)),
 	    d->tries[told].refusal != NULL ? d->tries[told].refusal :

@@ -1,9 +1,10 @@
 """Runs a command under a seccomp filter that imitates a kernel or a systemd unit.
 
-usage: host_filter.py old-kernel COMMAND...
+usage: host_filter.py old-kernel|no-sock-diag COMMAND...
        host_filter.py kill|errno CALL[,CALL...] COMMAND...
 
-old-kernel gives the answers of Linux 3.17.  The other two forbid the named system calls.
+old-kernel gives the answers of Linux 3.17, and no-sock-diag refuses NETLINK_SOCK_DIAG.
+The other two forbid the named system calls.
 """
 import ctypes
 import errno
@@ -14,6 +15,7 @@ ALLOW, KILL, FAIL = 0x7fff0000, 0x80000000, 0x50000
 EQUAL, GREATER = 4, 6
 NO_NEW_PRIVS_ATTRIBUTE = 3
 PR_CAP_AMBIENT, GET_ACTION_AVAIL, SET_MODE_FILTER = 47, 2, 1
+AF_NETLINK, NETLINK_SOCK_DIAG = 16, 4
 # All architectures number the calls from Linux 5.1 on alike.
 SINCE_5_1 = range(424, 470)
 AFTER_3_17 = """bpf execveat userfaultfd membarrier mlock2 copy_file_range preadv2 pwritev2
@@ -44,6 +46,9 @@ if mode == "old-kernel":
     rule(FAIL | errno.EINVAL, "prctl", (0, EQUAL, PR_CAP_AMBIENT, 0))
     rule(FAIL | errno.EINVAL, "seccomp", (0, EQUAL, GET_ACTION_AVAIL, 0))
     rule(FAIL | errno.EINVAL, "seccomp", (0, EQUAL, SET_MODE_FILTER, 0), (1, GREATER, 1, 0))
+elif mode == "no-sock-diag":
+    rule(FAIL | errno.EPROTONOSUPPORT, "socket",
+         (0, EQUAL, AF_NETLINK, 0), (2, EQUAL, NETLINK_SOCK_DIAG, 0))
 else:
     for name in command.pop(0).split(","):
         rule(KILL if mode == "kill" else FAIL | errno.ENOSYS, name)

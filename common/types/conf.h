@@ -261,6 +261,7 @@ SCHEMA_DECLARE(conf_catalog, CONF_CATALOG_)
 	F(T, UINT, , output_max_size, "output_max_size", 0, NULL)	\
 	F(T, STRS, , allow_targets, "allow_targets", 0, NULL) /* networks;
 					none: all */			\
+	F(T, BOOL, , fast_checks, "fast_checks", 0, NULL)		\
 	/* With the agent's TLS settings: server_name, or the node name */ \
 	F(T, STR, , agent_name, "agent_name", 0, NULL)			\
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL) /* the agent's, if checks

@@ -814,6 +814,7 @@ build_checks(const struct build *b, struct defs *d)
 	/* One that runs is not ended by a reload. */
 	if (b->env->running != NULL && b->env->running->need_exec)
 		c->need_exec = true;
+	c->checkd.fast_checks = v_bool(v, KEY_FAST_CHECKS);
 	c->checkd.output_max_size = limit(v, KEY_OUTPUT_MAX);
 	strs_copy(&c->checkd.allow_targets, &v->v[KEY_CHECK_TARGETS].list);
 }
