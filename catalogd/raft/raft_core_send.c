@@ -228,6 +228,12 @@ rcore_send_message(struct rcore *c, const struct raft_message *rm)
 	case RAFT_REQUEST_VOTE_RESULT:
 		m.type = PEER_VOTED;
 		m.term = vr->term;
+		/*
+		 * libraft echoes the term of a pre-vote.  A candidate with the
+		 * longer log would never learn that its term is outdated.
+		 */
+		if (!vr->vote_granted && m.term < c->core.current_term)
+			m.term = c->core.current_term;
 		m.flags = (uint8_t)((vr->pre_vote ? PEER_PRE_VOTE : 0) |
 		    (vr->vote_granted ? PEER_GRANTED : 0));
 		break;
