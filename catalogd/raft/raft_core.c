@@ -54,6 +54,20 @@ rcore_meta_stored(struct rcore *c, uint64_t now)
 	rcore_send_held(c);
 }
 
+/*
+ * Returns how many terms an election skips.  The server may have started from an
+ * earlier disk, whose next terms have had leaders.  If it reused one, different
+ * entries would have the same index and term.
+ */
+static unsigned
+take_skip(struct rcore *c)
+{
+	unsigned skip = c->conf.skip;
+
+	c->conf.skip = 0;
+	return skip;
+}
+
 /* ---- updates ---- */
 
 /*
@@ -220,6 +234,10 @@ handle_update(struct rcore *c, const struct raft_update *u)
 {
 	unsigned i;
 
+	if ((u->flags & (RAFT_UPDATE_CURRENT_TERM)) != 0 &&
+	    c->core.state == RAFT_CANDIDATE &&
+	    !c->core.candidate_state.in_pre_vote)
+		c->core.current_term += take_skip(c);
 	if ((u->flags & ((RAFT_UPDATE_CURRENT_TERM) |
 	    (RAFT_UPDATE_VOTED_FOR))) != 0)
 		rcore_meta_write(c);
@@ -398,7 +416,8 @@ rcore_start(struct rcore *c, uint64_t now, uint64_t term, uint64_t vote,
 	}
 	if ((n > 0 || snap != NULL) && starts_alone(c, snap, e, n)) {
 		vote = c->conf.id;
-		write_meta(c, ++term, vote);
+		term += 1 + take_skip(c);
+		write_meta(c, term, vote);
 	}
 	start_core(c, term, vote, snap != NULL ? &m : NULL, e, n);
 	return 0;
@@ -455,7 +474,7 @@ before_timeout(struct rcore *c)
 	    rcore_conf_alone(&core->configuration, c->conf.id) &&
 	    !core->snapshot.installing &&
 	    core->last_stored == raft_last_index(core)) {
-		core->current_term++;
+		core->current_term += 1 + take_skip(c);
 		core->voted_for = c->conf.id;
 		rcore_meta_write(c);
 	} else if (core->state == RAFT_CANDIDATE) {

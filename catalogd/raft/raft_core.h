@@ -36,6 +36,7 @@ struct rcore_conf {
 	unsigned	 election_ms, heartbeat_ms;
 	size_t		 window;	/* bytes of applied entries kept for
 					   followers */
+	unsigned	 skip;		/* terms, at the first election */
 };
 
 struct rcore_ops {
@@ -99,11 +100,11 @@ uint64_t rcore_timeout(const struct rcore *);
 const char *rcore_receive(struct rcore *, uint64_t now, uint64_t from,
     const struct peer_msg *);
 /*
- * A term this far ahead is refused.  A term is an election, which takes 300 ms
- * at least: this is two months of nothing else.  Who could raise it at will
- * would use up all terms, and leave the cluster without a leader for good.
+ * A term this far ahead is refused.  It takes a million recoveries to get there.
+ * A peer that could raise the term at will would use up all terms, and leave the
+ * cluster without a leader for good.
  */
-#define RCORE_TERM_JUMP ((uint64_t)1 << 24)
+#define RCORE_TERM_JUMP ((uint64_t)1 << 40)
 /* NULL, or why nothing is taken from that server, in that term. */
 const char *rcore_refusal(const struct rcore *, uint64_t now, uint64_t from,
     uint64_t term);

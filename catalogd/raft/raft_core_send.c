@@ -218,7 +218,8 @@ rcore_send_message(struct rcore *c, const struct raft_message *rm)
 		break;
 	case RAFT_REQUEST_VOTE:
 		m.type = PEER_VOTE;
-		m.term = v->term;
+		/* The election may have skipped terms. */
+		m.term = v->pre_vote ? v->term : c->core.current_term;
 		m.candidate = v->candidate_id;
 		m.index = v->last_log_index;
 		m.index_term = v->last_log_term;

@@ -25,6 +25,7 @@
 #define HEARTBEATS 5		/* in one election timeout */
 #define SLICES 3		/* of applying, in one heartbeat interval */
 #define PAUSE_MS 1
+#define SKIP_MAX 16384		/* terms; see take_skip() */
 
 /* ---- pauses between costly entries ---- */
 
@@ -265,6 +266,9 @@ replica_make_core(struct replica *r, const struct replica_conf *c)
 	memset(&rc, 0, sizeof(rc));
 	rc.id = r->meta.id;
 	rc.seed = (unsigned)rng_next(&rng);
+	/* A new log has no earlier history with which it could collide. */
+	if (r->meta.term > 1)
+		rc.skip = rng_below(&rng, SKIP_MAX);
 	rc.election_ms = ELECTION_MS * mult;
 	if (rc.election_ms < ELECTION_MIN_MS)
 		rc.election_ms = ELECTION_MIN_MS;

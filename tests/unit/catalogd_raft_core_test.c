@@ -113,7 +113,8 @@ members(unsigned n, unsigned voters, size_t *len)
 static void
 setup(struct world *w, uint64_t self, unsigned n, unsigned voters)
 {
-	struct rcore_conf conf = { self, 42, 1000, 100, 1u << 20 };
+	struct rcore_conf conf = { .id = self, .seed = 42, .election_ms = 1000,
+	    .heartbeat_ms = 100, .window = 1u << 20 };
 	struct rcore_ops ops = { on_meta, on_append, on_send, on_snapshot,
 	    on_want, on_apply, on_lost, w };
 	struct log_entry e;
