@@ -579,6 +579,13 @@ replica_diverged(const struct replica *r)
 }
 
 bool
+replica_recovering(const struct replica *r)
+{
+	return r->recovery_term != 0 && !r->current &&
+	    rcore_last_term(r->core) == r->recovery_term;
+}
+
+bool
 replica_last_contact(const struct replica *r, uint64_t *ms)
 {
 	uint64_t heard = r->lagging && r->level_ms != 0 ? r->level_ms :
@@ -619,6 +626,12 @@ replica_stats(const struct replica *r, struct replica_stats *st)
 		return;
 	st->term = rcore_term(r->core);
 	st->last_index = rcore_last_index(r->core);
+	st->data_index = st->last_index;
+	st->data_term = rcore_last_term(r->core);
+	if (replica_recovering(r)) {
+		st->data_index--;
+		st->data_term -= RECOVER_TERM_STEP;
+	}
 	st->commit = rcore_commit(r->core);
 	st->applied = rcore_applied(r->core);
 	st->snapshot_index = r->snap_index;

@@ -265,6 +265,8 @@ bool replica_lagging(const struct replica *);
  * it lets the leader replace all entries that are not in its snapshot.
  */
 bool replica_diverged(const struct replica *);
+/* Returns true if this server has used a peers.json, and had no leader since. */
+bool replica_recovering(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */
 bool replica_last_contact(const struct replica *, uint64_t *ms);
 /* On the leader, adds the silence of each other voter to the metrics. */
@@ -282,6 +284,8 @@ struct replica_stats {
 	const char	*state;		/* "Leader", "Follower", "Candidate" */
 	uint64_t	 term, last_index, commit, applied;
 	uint64_t	 snapshot_index, snapshot_term, snapshot_bytes;
+	/* The end of the log, without the entry of an unfinished recovery */
+	uint64_t	 data_index, data_term;
 	uint64_t	 conf_index;
 	unsigned	 voters, servers;
 	unsigned	 heartbeat_ms;

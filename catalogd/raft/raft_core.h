@@ -185,6 +185,7 @@ enum rcore_state rcore_state(const struct rcore *);
 bool rcore_established(const struct rcore *);
 uint64_t rcore_term(const struct rcore *);
 uint64_t rcore_last_index(const struct rcore *);
+uint64_t rcore_last_term(const struct rcore *);
 uint64_t rcore_commit(const struct rcore *);
 uint64_t rcore_applied(const struct rcore *);
 uint64_t rcore_applied_term(const struct rcore *);

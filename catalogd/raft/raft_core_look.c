@@ -31,6 +31,14 @@ rcore_last_index(const struct rcore *c)
 }
 
 uint64_t
+rcore_last_term(const struct rcore *c)
+{
+	const struct slot *s = rcore_slot(c, rcore_last_index(c));
+
+	return s != NULL ? s->term : c->applied_term;
+}
+
+uint64_t
 rcore_commit(const struct rcore *c)
 {
 	return c->core.commit_index;

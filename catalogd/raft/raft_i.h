@@ -47,6 +47,7 @@ struct replica {
 	struct log_entry *boot;		/* the first entry, if booting */
 	uint8_t		*first_conf;	/* of the log that began here */
 	uint64_t	 mem_last;	/* no disk: not yet reported */
+	uint64_t	 recovery_term;	/* if that entry ended the log, or 0 */
 
 	/* Pauses between costly entries: raft_parts.c */
 	struct ev_timer	*pause;

@@ -85,7 +85,8 @@ size_t log_last_frame(const uint8_t *, size_t good);
  */
 enum {
 	META_HAS_LOG = 1,
-	META_RECOVERED = 2,	/* a recovery by peers.json is under way */
+	/* Versions up to 0.9 set the value 2 during a recovery. */
+	META_RECOVERING = 4,	/* cluster is the ID from before peers.json */
 };
 struct log_meta {
 	uint64_t	id, term, vote, cluster;

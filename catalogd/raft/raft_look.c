@@ -12,6 +12,7 @@
 #include "catalogd/raft/raft_core.h"
 #include "catalogd/raft/raft_disk.h"
 #include "catalogd/raft/raft_look.h"
+#include "catalogd/raft/raft_recover.h"
 #include "catalogd/raft/raft_salvage.h"
 
 static uint64_t
@@ -20,7 +21,8 @@ carry_out(const struct disk_found *f, const struct replica_ops *ops,
 {
 	const struct log_entry *e;
 	uint64_t index = 0;
-	size_t i;
+	/* A failed recovery must not make this log look more recent. */
+	size_t i, n = f->n - (recover_last_entry(f) != NULL);
 
 	if (f->has_snapshot) {
 		if (ops->restore(f->snapshot.index, f->snapshot.data,
@@ -29,7 +31,7 @@ carry_out(const struct disk_found *f, const struct replica_ops *ops,
 		index = f->snapshot.index;
 		*term = f->snapshot.term;
 	}
-	for (i = 0; i < f->n; i++) {
+	for (i = 0; i < n; i++) {
 		e = &f->entry[i];
 		ops->apply(e->index, e->p, e->type == RAFT_COMMAND ? e->len :
 		    0, NULL, ops->arg);

@@ -1,8 +1,12 @@
 /*
  * peers.json: see raft_recover.h.
  *
- * The new entry's term is one above that of the last entry, not of the last
- * election: so whoever of several has the most is still ahead of the others.
+ * The new entry's term is a fixed step above that of the last entry, so the
+ * survivor with the most recent log stays ahead of the others.  The step is
+ * large, because a later leader may have used the next terms.
+ *
+ * An attempt that never had a leader is the last entry of the log.  The next
+ * attempt replaces it, and derives its term and cluster ID from the state before.
  */
 #include "catalogd/raft/raft_recover.h"
 
@@ -23,6 +27,9 @@
 
 #define FILE_MAX 65536
 #define PEERS_MAX 64
+/* The product of these two is 1, modulo 2^64. */
+#define ID_FACTOR 3
+#define ID_INVERSE UINT64_C(0xaaaaaaaaaaaaaaab)
 
 struct peer {
 	char		 address[192];	/* "NODE-ID 10.0.0.1:8300" */
@@ -30,13 +37,66 @@ struct peer {
 	bool		 voter;
 };
 
-/* The newest membership on disk. */
+/*
+ * The cluster ID depends on the previous ID and the list of servers, and the
+ * change can be undone.  Versions up to 0.9 derive another ID.  That is required,
+ * because their smaller step would let a lagging survivor of this version win.
+ */
+static uint64_t
+list_hash(const struct log_entry *e)
+{
+	return hash_bytes(e->p, e->len, 0) << 1;
+}
+
+static uint64_t
+cluster_after(uint64_t cluster, const struct log_entry *e)
+{
+	return cluster * ID_FACTOR + list_hash(e);
+}
+
+static uint64_t
+cluster_before(uint64_t cluster, const struct log_entry *e)
+{
+	return (cluster - list_hash(e)) * ID_INVERSE;
+}
+
+/* Returns the last term of a log that has only the first n entries. */
+static uint64_t
+term_after(const struct disk_found *f, size_t n)
+{
+	return n > 0 ? f->entry[n - 1].term : f->snapshot.term;
+}
+
+const struct log_entry *
+recover_last_entry(const struct disk_found *f)
+{
+	if (f->n == 0 || f->entry[f->n - 1].type != RAFT_CHANGE ||
+	    term_after(f, f->n) != term_after(f, f->n - 1) + RECOVER_TERM_STEP)
+		return NULL;
+	return &f->entry[f->n - 1];
+}
+
+/* Returns the number of entries, without an attempt that never had a leader. */
+static size_t
+entries_to_keep(const struct disk_found *f, const struct log_meta *m)
+{
+	const struct log_entry *e = recover_last_entry(f);
+
+	/* The only voter becomes the leader without writing an entry. */
+	if (e == NULL || ((m->flags & META_RECOVERING) == 0 &&
+	    rcore_votes_alone(e->p, e->len, m->id)))
+		return f->n;
+	return f->n - 1;
+}
+
+/* Decodes the newest membership in the snapshot and the first n entries. */
 static int
-found_membership(const struct disk_found *f, struct raft_configuration *conf)
+found_membership(const struct disk_found *f, size_t n,
+    struct raft_configuration *conf)
 {
 	size_t i;
 
-	for (i = f->n; i > 0; i--)
+	for (i = n; i > 0; i--)
 		if (f->entry[i - 1].type == RAFT_CHANGE)
 			return rcore_conf_decode(f->entry[i - 1].p,
 			    f->entry[i - 1].len, conf);
@@ -111,6 +171,14 @@ read_peers(const struct json *tree, const struct raft_configuration *conf,
 	return self ? NULL : "the file does not list this server as a voter";
 }
 
+static int
+by_address(const void *a, const void *b)
+{
+	const struct rcore_member *x = a, *y = b;
+
+	return strcmp(x->address, y->address);
+}
+
 static uint8_t *
 encode(const struct peer *p, size_t n, size_t *len)
 {
@@ -122,65 +190,49 @@ encode(const struct peer *p, size_t n, size_t *len)
 		m[i].address = p[i].address;
 		m[i].voter = p[i].voter;
 	}
+	qsort(m, n, sizeof(*m), by_address);
 	return rcore_conf_encode(m, n, len);
 }
 
-/* Was the entry written already, before a crash that interrupted this? */
-static bool
-entry_is_there(const struct disk_found *f, const uint8_t *conf, size_t len)
-{
-	const struct log_entry *e;
-
-	if (f->n == 0)
-		return false;
-	e = &f->entry[f->n - 1];
-	return e->type == RAFT_CHANGE && e->len == len &&
-	    memcmp(e->p, conf, len) == 0 && e->term ==
-	    (f->n > 1 ? e[-1].term : f->snapshot.term) + 1;
-}
-
 /*
- * Queues the metadata, then the entry; the caller renames the file last.
- * Repeated after a crash this gives the same cluster and one entry, as on the
- * servers that did not crash.
+ * Queues the metadata, and then the entry.  The caller renames the file, and only
+ * then does the cluster get its new ID.  So this can be repeated after a crash at
+ * any point, even with another file.
  */
 static void
 take_effect(struct disk *d, struct disk_found *f, struct log_meta *m,
-    uint8_t *conf, size_t len)
+    const uint8_t *conf, size_t len)
 {
-	bool again = (m->flags & META_RECOVERED) != 0;
-	struct log_entry e;
+	size_t keep = entries_to_keep(f, m);
+	struct log_entry e = {
+		.index = f->snapshot.index + keep + 1,
+		.term = term_after(f, keep) + RECOVER_TERM_STEP,
+		.type = RAFT_CHANGE, .p = conf, .len = len
+	};
 
-	if (again && entry_is_there(f, conf, len)) {
-		free(conf);
-		return;
-	}
-	memset(&e, 0, sizeof(e));
-	e.index = (f->n > 0 ? f->entry[f->n - 1].index : f->snapshot.index) + 1;
-	e.term = (f->n > 0 ? f->entry[f->n - 1].term : f->snapshot.term) + 1;
-	e.type = RAFT_CHANGE;
-	e.p = conf;
-	e.len = len;
-	if (!again) {
-		if (m->term < e.term)
-			m->term = e.term;
+	if (keep < f->n && (m->flags & META_RECOVERING) == 0)
+		m->cluster = cluster_before(m->cluster, &f->entry[keep]);
+	if (m->term < e.term) {
+		m->term = e.term;
 		m->vote = 0;
-		m->cluster = hash_bytes(conf, len, m->cluster) | 1;
-		m->flags |= META_HAS_LOG | META_RECOVERED;
-		disk_meta_write(d, m);
 	}
+	m->flags |= META_HAS_LOG | META_RECOVERING;
+	disk_meta_write(d, m);
 	disk_append(d, &e, 1);
-	f->entry = xreallocarray(f->entry, f->n + 1, sizeof(*f->entry));
-	f->entry[f->n++] = e;
+	disk_found_add(f, &e);
 }
 
-/* The file is gone: forgets that a recovery was under way. */
+/* Completes a recovery once its file is gone. */
 static void
-recovery_over(struct disk *d, struct log_meta *m)
+recovery_over(struct disk *d, const struct disk_found *f, struct log_meta *m)
 {
-	if ((m->flags & META_RECOVERED) == 0)
+	const struct log_entry *e = recover_last_entry(f);
+
+	if ((m->flags & META_RECOVERING) == 0)
 		return;
-	m->flags &= ~(uint32_t)META_RECOVERED;
+	if (e != NULL)
+		m->cluster = cluster_after(m->cluster, e);
+	m->flags &= ~(uint32_t)META_RECOVERING;
 	disk_meta_write(d, m);
 }
 
@@ -198,7 +250,7 @@ recover(struct disk *d, struct disk_found *f, struct log_meta *m,
 
 	if ((tree = json_parse(text, textlen, err, sizeof(err))) == NULL)
 		return err;
-	if (found_membership(f, &conf) == -1) {
+	if (found_membership(f, entries_to_keep(f, m), &conf) == -1) {
 		json_free(tree);
 		return "there is no Raft log to recover from";
 	}
@@ -209,6 +261,7 @@ recover(struct disk *d, struct disk_found *f, struct log_meta *m,
 	json_free(tree);
 	if (why == NULL)
 		take_effect(d, f, m, bytes, len);
+	free(bytes);
 	return why;
 }
 
@@ -230,7 +283,7 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 			snprintf(err, errlen, "%s/peers.json: %s", shown,
 			    strerror(errno));
 		else
-			recovery_over(d, m);
+			recovery_over(d, f, m);
 	} else if ((why = recover(d, f, m, text, len, node_id)) != NULL) {
 		snprintf(err, errlen, "%s/peers.json: %s", shown, why);
 		rc = -1;
@@ -241,7 +294,7 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 		    strerror(errno));
 		rc = -1;
 	} else {
-		recovery_over(d, m);
+		recovery_over(d, f, m);
 		log_warnx("raft: recovered from %s/peers.json and renamed it "
 		    "to peers.json.used; servers that it does not list can "
 		    "rejoin only with an empty Raft directory", shown);

@@ -5,7 +5,7 @@
  *
  *	[ { "id": NODE-ID, "address": "10.0.0.1:8300", "non_voter": false } ]
  *
- * All servers that go on need the same file.  They form a new cluster: a server
+ * All servers that go on need the same list.  They form a new cluster: a server
  * that is not in the file has to come back with an empty directory.
  */
 #ifndef CATALOGD_RAFT_RECOVER_H
@@ -14,6 +14,11 @@
 #include "catalogd/raft/raft_disk.h"
 #include "common/net/writer.h"
 
+/* The term of a recovery's entry exceeds that of the previous entry by this. */
+#define RECOVER_TERM_STEP ((uint64_t)1 << 20)
+
+/* Returns the log's last entry if a recovery wrote it, and otherwise NULL. */
+const struct log_entry *recover_last_entry(const struct disk_found *);
 /*
  * If there is such a file, adds the entry to what was found and changes the
  * metadata, both durably.  1: done, 0: no file, -1 and err.

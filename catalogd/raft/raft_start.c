@@ -328,6 +328,8 @@ replica_start(struct ev *ev, const struct replica_conf *c,
 		replica_free(r);
 		return NULL;
 	}
+	if (recover_last_entry(&found) != NULL)
+		r->recovery_term = recover_last_entry(&found)->term;
 	dops.arg = r;
 	disk_enable_repair(r->disk);
 	disk_start(r->disk, ev, &dops);

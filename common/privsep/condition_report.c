@@ -306,7 +306,8 @@ condition_report_has_leader(struct condition_report *r)
 	bool			 lost = has_kind(r, CONDITION_WRITES_LOST);
 
 	/* If there is a second cluster, the leader could belong to it. */
-	if (has_kind(r, CONDITION_SECOND_CLUSTER))
+	if (has_kind(r, CONDITION_SECOND_CLUSTER) ||
+	    has_kind(r, CONDITION_RECOVERY_MISMATCH))
 		return;
 	for (size_t i = 0; i < r->conditions.n; i++) {
 		c = &r->conditions.item[i];

@@ -292,7 +292,8 @@ status_disco_server_read(struct server *srv, const void *req,
 	a.raft_id = replica_id(srv->replica);
 	a.cluster = replica_cluster(srv->replica);
 	a.servers = st.servers;
-	a.last_index = st.last_index;
+	a.last_index = st.data_index;
+	a.last_term = st.data_term;
 	a.conf_index = st.conf_index;
 	a.set = srv->membership->set_hash;
 	a.node_id = srv->agent.node_id;
@@ -424,11 +425,15 @@ autopilot_report(const struct server *srv)
 			condition_set(CONDITION_CONSUL_LEFT_BEHIND, row->m.name,
 			    "Gossip lists it as alive at %s, although disco's "
 			    "servers have taken over.", row->m.addr);
-	if (!server_established(srv))
-		return;
-	SERVER_MEMBERS_FOREACH(row, srv)
-		if (row->peer && row->m.status == MEMBER_ALIVE)
+	SERVER_MEMBERS_FOREACH(row, srv) {
+		if (!row->peer || row->m.status != MEMBER_ALIVE)
+			continue;
+		if (server_established(srv))
 			report_too_old(srv, &row->m);
+		else
+			recovery_report_peer(srv, &row->m,
+			    ident_find(srv, membership_tag(&row->m, "id")));
+	}
 }
 
 /* Returns true, and logs it, if the server cannot read the cluster's data. */

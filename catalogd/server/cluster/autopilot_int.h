@@ -22,6 +22,8 @@
 	F(T, STR, , version, "Version", 0, NULL)			\
 	F(T, BOOL, , leaving, "Leaving", 0, NULL)			\
 	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)	\
+	/* The term at LastIndex, since 0.10 */				\
+	F(T, UINT, , last_term, "LastTerm", S_OPT, NULL)		\
 	/* replica_downgraded(), since 0.6 */				\
 	F(T, UINT, , downgraded, "Downgraded", S_OPT, NULL)		\
 	/* !replica_can_store(), since 0.7 */				\
@@ -99,6 +101,10 @@ bool membership_is_silent(const struct server *, const struct replica_server *);
  */
 bool membership_can_commit(const struct server *, const struct replica_server *,
     size_t n);
+
+/* recover.c: reports a peer that has not taken part in this server's recovery. */
+void recovery_report_peer(const struct server *, const struct member *,
+    const struct ident *);
 
 /* bootstrap.c: begins a log, if it is time. */
 void boot_round(struct server *);

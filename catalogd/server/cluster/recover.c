@@ -14,10 +14,13 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
+#include "common/base/version.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/proc.h"
 
 #define RECOVER_MS 200	/* until the answer is sent */
 #define TOLD_MS 10000	/* what a server said of itself counts so long */
+#define SAME_ID_MINOR 10	/* the first 0.x that recovers as this one does */
 
 /* ---- recovery ---- */
 
@@ -42,6 +45,18 @@ what_is_left(struct server *srv, const struct replica_server *s)
 	id = membership_ident(srv, s->node_id);
 	return id->told_ms != 0 && ev_now(srv->ev) - id->told_ms < TOLD_MS &&
 	    id->is.raft_id != s->id ? EMPTY : THERE;
+}
+
+/*
+ * An old leader can have more entries, and still lack acknowledged writes.  So
+ * the term decides first, if the peer reports it.
+ */
+static bool
+is_ahead(const struct disco_server *peer, const struct replica_stats *st)
+{
+	if (peer->last_term != 0 && peer->last_term != st->data_term)
+		return peer->last_term > st->data_term;
+	return peer->last_index > st->data_index;
 }
 
 /*
@@ -73,8 +88,8 @@ recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 		membership_address(srv, &s[i], addr, sizeof(addr));
 		voters += s[i].voter;
 		there += s[i].voter && (lost == SELF || lost == THERE);
-		ahead = ahead || (lost == THERE && membership_ident(srv,
-		    s[i].node_id)->is.last_index > st.last_index);
+		ahead = ahead || (lost == THERE && is_ahead(
+		    &membership_ident(srv, s[i].node_id)->is, &st));
 		wb_printf(w, "%s  %s  %s  %s\n", s[i].node_id, addr,
 		    s[i].voter ? "voter" :
 		    membership_is_read_replica(srv, &s[i]) ? "read replica" :
@@ -88,7 +103,8 @@ recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 	if (there > voters / 2)
 		return "a quorum of the servers is alive";
 	if (ahead)
-		return "another live server has a longer log";
+		return "another live server has a longer log or a more recent "
+		    "one; recover on that server";
 	if (n == 0 || replica_in_memory(srv->replica))
 		return "there is no Raft log to recover from";
 	if (srv->agent.read_replica)
@@ -176,6 +192,25 @@ agent_raft_recover_read(struct server *srv, const void *arg,
 	if (r->error == NULL && r->later == NULL)
 		reply_schema(r, &raft_recover_answer_schema, &a);
 	free(a.plan);
+}
+
+void
+recovery_report_peer(const struct server *srv, const struct member *m,
+    const struct ident *id)
+{
+	if (srv->replica == NULL || !replica_recovering(srv->replica) ||
+	    id == NULL || ev_now(srv->ev) - id->told_ms >= TOLD_MS ||
+	    id->is.cluster == 0 ||
+	    id->is.cluster == replica_cluster(srv->replica) ||
+	    !membership_in_raft(srv, id->node_id, NULL))
+		return;
+	condition_set(CONDITION_RECOVERY_MISMATCH, m->name, "Its cluster ID is "
+	    "%016llx, and that of %s is %016llx.%s",
+	    (unsigned long long)id->is.cluster, srv->agent.node_name,
+	    (unsigned long long)replica_cluster(srv->replica),
+	    version_minor(str_or(id->is.version, "")) >= SAME_ID_MINOR ? "" :
+	    " It runs disco 0.9 or earlier, which cannot recover together with "
+	    "a later version.");
 }
 
 /* ---- Operator ---- */
