@@ -726,6 +726,9 @@ on_exit_of(struct kid *k, int status)
 {
 	struct parent	*p = k->parent;
 	char		 how[192];
+	bool		 planned = k->proc == PROC_CATALOGD &&
+			    WIFEXITED(status) &&
+			    WEXITSTATUS(status) == PROC_EXIT_RESTART;
 
 	sink_drain(k->sink);
 	ipc_free(k->ipc);
@@ -734,14 +737,17 @@ on_exit_of(struct kid *k, int status)
 	how_ended(k, status, how, sizeof(how));
 	switch (p->phase) {
 	case SUITE_STARTING:
+		/* A rescue of lost writes can end before all daemons are ready. */
+		if (planned) {
+			ended_to_start(k);
+			return;
+		}
 		set_state(k, KID_OFF);
 		k->pid = 0;
 		died_at_start(k, how);
 		return;
 	case SUITE_RUNNING:
-		if (k->renewed || (k->proc == PROC_CATALOGD &&
-		    WIFEXITED(status) &&
-		    WEXITSTATUS(status) == PROC_EXIT_RESTART))
+		if (k->renewed || planned)
 			ended_to_start(k);
 		else
 			died(k, how);

@@ -391,6 +391,13 @@ replica_propose(struct replica *r, const uint8_t *p, size_t len, void *tag)
 }
 
 void
+replica_record_commit(struct replica *r)
+{
+	rcore_record_commit(r->core);
+	ev_job_set(r->turn);
+}
+
+void
 replica_flush(struct replica *r)
 {
 	uint64_t last;
@@ -576,6 +583,13 @@ bool
 replica_diverged(const struct replica *r)
 {
 	return rcore_diverged(r->core) && !rcore_behind(r->core);
+}
+
+void
+replica_set_rescued(struct replica *r)
+{
+	r->meta.flags |= META_RESCUED;
+	disk_stop(r->disk, &r->meta);
 }
 
 bool

@@ -148,6 +148,11 @@ void replica_free(struct replica *);
 int replica_propose(struct replica *, const uint8_t *, size_t, void *tag);
 void replica_flush(struct replica *);
 /*
+ * On the leader, makes all servers record on disk what is committed now.  They
+ * then apply it after a restart, even without a quorum.
+ */
+void replica_record_commit(struct replica *);
+/*
  * Returns 0, or why nothing should be proposed now: the errno value of the
  * log's last write, or WRITER_EFULL if too much is waiting for the disk.
  */
@@ -261,10 +266,14 @@ bool replica_current(const struct replica *);
 bool replica_lagging(const struct replica *);
 /*
  * Returns true if the leader lacks entries that this server has applied, which
- * changed() announces.  The server then takes no part in Raft.  After a restart,
- * it lets the leader replace all entries that are not in its snapshot.
+ * changed() announces.  The server then takes no part in Raft.
  */
 bool replica_diverged(const struct replica *);
+/*
+ * Stops the disk, so the caller must exit.  The next start lets the leader
+ * replace all entries that are not in the snapshot.
+ */
+void replica_set_rescued(struct replica *);
 /* Returns true if this server has used a peers.json, and had no leader since. */
 bool replica_recovering(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */

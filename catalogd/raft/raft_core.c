@@ -94,6 +94,7 @@ keep_entries(struct rcore *c, const struct raft_update *u)
 		le[i].type = (uint8_t)s->type;
 		le[i].p = s->p;
 		le[i].len = s->len;
+		le[i].commit = c->core.commit_index;
 	}
 	c->ops.append(le, u->entries.n, c->ops.arg);
 	free(le);
@@ -275,6 +276,14 @@ rcore_step(struct rcore *c, struct raft_event *e)
 	}
 	if (c->core.commit_index < commit)
 		c->core.commit_index = commit;
+	/*
+	 * libraft assumes that every membership but the last is committed.  That
+	 * is wrong after peers.json, and would repeat a rescue without end.
+	 */
+	if (e->type == RAFT_START && c->core.state != RAFT_LEADER) {
+		c->core.commit_index = c->start_commit;
+		rcore_conf_rewind(c);
+	}
 	handle_update(c, &u);
 	if (e->type == RAFT_RECEIVE &&
 	    (u.flags & (RAFT_UPDATE_ENTRIES)) != 0) {
@@ -356,6 +365,20 @@ starts_alone(const struct rcore *c, const struct log_snapshot *snap,
 	return p != NULL && rcore_votes_alone(p, len, c->conf.id);
 }
 
+/* Returns the index up to which the log on disk is known to be committed. */
+static uint64_t
+stored_commit(const struct rcore *c, const struct log_snapshot *snap,
+    const struct log_entry *e, size_t n)
+{
+	/* All servers of a cluster have the same first entry. */
+	uint64_t commit = snap != NULL ? snap->index : n > 0;
+
+	for (size_t i = 0; i < n && !c->conf.rescued; i++)
+		if (e[i].commit > commit)
+			commit = e[i].commit;
+	return commit;
+}
+
 /* Hands what is on disk to libraft, and keeps the entries in slots. */
 static void
 start_core(struct rcore *c, uint64_t term, uint64_t vote,
@@ -419,7 +442,11 @@ rcore_start(struct rcore *c, uint64_t now, uint64_t term, uint64_t vote,
 		term += 1 + take_skip(c);
 		write_meta(c, term, vote);
 	}
+	c->start_commit = stored_commit(c, snap, e, n);
 	start_core(c, term, vote, snap != NULL ? &m : NULL, e, n);
+	/* No request may see the state halfway through the replay. */
+	while (rcore_behind(c))
+		rcore_resume(c, now);
 	return 0;
 }
 
@@ -552,6 +579,14 @@ rcore_propose_noop(struct rcore *c)
 	if (rcore_propose(c, zero, sizeof(zero), NULL) == 0)
 		c->batch.item[c->batch.head + rcore_slots_count(&c->batch) -
 		    1].type = RAFT_BARRIER;
+}
+
+void
+rcore_record_commit(struct rcore *c)
+{
+	/* A single server applies its whole log when it starts. */
+	if (rcore_slots_count(&c->batch) == 0 && rcore_nservers(c) > 1)
+		rcore_propose_noop(c);
 }
 
 void

@@ -37,6 +37,7 @@ struct rcore_conf {
 	size_t		 window;	/* bytes of applied entries kept for
 					   followers */
 	unsigned	 skip;		/* terms, at the first election */
+	bool		 rescued;	/* ignore the stored commit index */
 };
 
 struct rcore_ops {
@@ -85,7 +86,8 @@ void rcore_free(struct rcore *);
 /*
  * Begins, or begins again, with what is on disk.  snapshot: NULL when there is
  * none; its data is not looked at.  Takes the memory of the entries.  -1: the
- * membership in it cannot be read.
+ * membership in it cannot be read.  It applies the entries up to the highest
+ * commit index that one of them has recorded.
  */
 int rcore_start(struct rcore *, uint64_t now, uint64_t term, uint64_t vote,
     const struct log_snapshot *snapshot, struct log_entry *, size_t n);
@@ -125,6 +127,8 @@ void rcore_persisted(struct rcore *, uint64_t now, uint64_t index);
 int rcore_propose(struct rcore *, const uint8_t *, size_t, void *tag);
 /* The same for an entry without content.  A follower ignores the call. */
 void rcore_propose_noop(struct rcore *);
+/* Makes a leader's next batch record the commit index on all servers' disks. */
+void rcore_record_commit(struct rcore *);
 void rcore_flush(struct rcore *, uint64_t now);
 /*
  * Proposes a new membership, in which one server differs, and not the leader.
@@ -189,6 +193,8 @@ uint64_t rcore_last_term(const struct rcore *);
 uint64_t rcore_commit(const struct rcore *);
 uint64_t rcore_applied(const struct rcore *);
 uint64_t rcore_applied_term(const struct rcore *);
+/* Returns true if nothing was committed beyond what the start has applied. */
+bool rcore_only_replayed(const struct rcore *);
 uint64_t rcore_leader(const struct rcore *);	/* 0: none known */
 /* When a leader was last heard; 0: never. */
 uint64_t rcore_leader_heard(const struct rcore *);

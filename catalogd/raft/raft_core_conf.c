@@ -113,6 +113,20 @@ rcore_conf_apply(struct rcore *c, const struct slot *s)
 	c->core.configuration_committed_index = s->index;
 }
 
+/* Sets libraft's committed membership back to the last one that was applied. */
+void
+rcore_conf_rewind(struct rcore *c)
+{
+	struct raft_configuration conf;
+
+	c->core.configuration_committed_index = c->applied_conf_index;
+	if (c->applied_conf.len == 0 || rcore_conf_decode(c->applied_conf.p,
+	    c->applied_conf.len, &conf) == -1)
+		return;
+	raft_configuration_close(&c->core.configuration_committed);
+	c->core.configuration_committed = conf;
+}
+
 /*
  * After entries were replaced, sets the membership in force: the last in the
  * log, committed or not, else the last applied.

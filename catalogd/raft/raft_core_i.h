@@ -62,6 +62,7 @@ struct rcore {
 	struct slots	 log;
 	uint64_t	 extension;	/* see rcore_extend_window() */
 	uint64_t	 applied, applied_term;
+	uint64_t	 start_commit;	/* the commit index on disk at start */
 	struct wbuf	 applied_conf;	/* the last membership applied */
 	uint64_t	 applied_conf_index;
 	uint64_t	 established_at;	/* once this index is applied */
@@ -110,6 +111,7 @@ int rcore_conf_decode(const uint8_t *, size_t, struct raft_configuration *);
 bool rcore_conf_alone(const struct raft_configuration *, uint64_t id);
 void rcore_conf_keep(struct rcore *, uint64_t index, const uint8_t *, size_t);
 void rcore_conf_apply(struct rcore *, const struct slot *);
+void rcore_conf_rewind(struct rcore *);
 void rcore_conf_settle(struct rcore *);
 /*
  * Makes the leader forget what a member has acknowledged.  Returns -1 while the

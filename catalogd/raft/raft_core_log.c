@@ -174,4 +174,9 @@ rcore_log_compare(struct rcore *c, uint64_t index, uint64_t term)
 	else
 		c->diverged |= (index <= commit && term > commit_term) ||
 		    (index >= commit && term < commit_term);
+	/* The last entries may have been acknowledged, so they are rescued too. */
+	if (c->diverged && rcore_only_replayed(c) && !c->conf.rescued) {
+		c->core.commit_index = raft_last_index(&c->core);
+		rcore_resume(c, c->now);
+	}
 }

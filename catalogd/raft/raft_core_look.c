@@ -56,6 +56,12 @@ rcore_applied_term(const struct rcore *c)
 	return c->applied_term;
 }
 
+bool
+rcore_only_replayed(const struct rcore *c)
+{
+	return c->core.commit_index == c->start_commit;
+}
+
 uint64_t
 rcore_leader(const struct rcore *c)
 {

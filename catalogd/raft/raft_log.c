@@ -68,6 +68,10 @@ log_frame_begin(struct wbuf *w, uint64_t first)
 void
 log_frame_add(struct wbuf *w, const struct log_entry *e)
 {
+	uint64_t lag = e->commit < e->index ? e->index + 1 - e->commit : 1;
+
+	put_u32(w->p + 24, e->commit != 0 && lag <= UINT32_MAX ?
+	    (uint32_t)lag : 0);
 	wb_u64(w, e->term);
 	wb_u8(w, e->type);
 	wb_u32(w, (uint32_t)e->len);
@@ -88,7 +92,7 @@ log_frame_end(struct wbuf *w, uint32_t count)
 
 struct frame {
 	uint64_t first;
-	uint32_t body, count, body_crc;
+	uint32_t body, count, body_crc, lag;
 };
 
 static bool
@@ -105,7 +109,7 @@ frame_head(const uint8_t *p, size_t n, struct frame *f)
 	f->first = rb_u64(&r);
 	f->count = rb_u32(&r);
 	f->body_crc = rb_u32(&r);
-	rb_u32(&r);
+	f->lag = rb_u32(&r);
 	return rb_u32(&r) == crc(p, LOG_FRAME_HEAD - 4) &&
 	    f->body <= LOG_FRAME_MAX && f->body > 0 && f->first > 0 &&
 	    f->first < LOG_NUMBER_MAX;
@@ -190,6 +194,8 @@ static bool
 frame_entries(const uint8_t *body, const struct frame *f, log_entry_fn *fn,
     void *arg)
 {
+	uint64_t end = f->first + f->count;
+	uint64_t commit = f->lag != 0 && f->lag < end ? end - f->lag : 0;
 	struct log_entry e;
 	struct rbuf r;
 	uint32_t i;
@@ -197,6 +203,8 @@ frame_entries(const uint8_t *body, const struct frame *f, log_entry_fn *fn,
 	rb_init(&r, body, f->body);
 	for (i = 0; i < f->count && rb_ok(&r); i++) {
 		e.index = f->first + i;
+		/* A later frame can replace the rest of this one. */
+		e.commit = commit < e.index ? commit : e.index;
 		e.term = rb_u64(&r);
 		e.type = rb_u8(&r);
 		e.len = rb_u32(&r);

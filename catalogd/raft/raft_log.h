@@ -13,13 +13,16 @@
  *
  *	segment:  "DISCOLG1" first u64  zero u32  crc u32
  *	frame:    magic u32  body u32  first u64  count u32  crc u32 (of the body)
- *		  zero u32  crc u32 (of these)
+ *		  lag u32  crc u32 (of these)
  *	body:     count times { term u64, type u8, len u32, bytes }, then 0xa5
  *	metadata: "DISCOMD3" id u64  term u64  vote u64  cluster u64  last u64
  *		  flags u32  crc u32 (older: "DISCOMD2" has no last, "DISCOMD1"
  *		  no cluster either), then the marker if there is a minimum
  *	snapshot: "DISCOSN1" index u64  term u64  conf index u64  conf u32
  *		  data u64  crc u32 (conf and data)  crc u32 (of these)
+ *
+ * When a frame was written, the log was committed up to first + count - lag.  A
+ * lag of 0 means that this is unknown.  Versions up to 0.9 write 0, and ignore it.
  */
 #ifndef CATALOGD_RAFT_LOG_H
 #define CATALOGD_RAFT_LOG_H
@@ -49,6 +52,7 @@ struct log_entry {
 	uint8_t		 type;		/* enum raft_entry_type */
 	const uint8_t	*p;
 	size_t		 len;
+	uint64_t	 commit;	/* known when it was written, or 0 */
 };
 
 void log_segment_head(struct wbuf *, uint64_t first);
@@ -87,6 +91,7 @@ enum {
 	META_HAS_LOG = 1,
 	/* Versions up to 0.9 set the value 2 during a recovery. */
 	META_RECOVERING = 4,	/* cluster is the ID from before peers.json */
+	META_RESCUED = 8,	/* the log is in a backup, and may be replaced */
 };
 struct log_meta {
 	uint64_t	id, term, vote, cluster;

@@ -122,10 +122,12 @@ static void
 core_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 {
 	struct replica *r = arg;
-	uint64_t start_ns = ev_hrtime();
+	uint64_t start_ns = ev_hrtime(), conf_index;
+	size_t conf_len;
 
-	if (len == 0)
-		r->conf_index = index;	/* perhaps a membership */
+	(void)rcore_conf_bytes(r->core, &conf_len, &conf_index);
+	if (conf_index == index)
+		r->conf_index = index;
 	replica_metrics_committed(&r->metrics, index);
 	r->ops.apply(index, p, len, tag, r->ops.arg);
 	pause_if_busy(r, start_ns);
@@ -273,6 +275,7 @@ replica_make_core(struct replica *r, const struct replica_conf *c)
 	if (rc.election_ms < ELECTION_MIN_MS)
 		rc.election_ms = ELECTION_MIN_MS;
 	rc.heartbeat_ms = rc.election_ms / HEARTBEATS;
+	rc.rescued = (r->meta.flags & META_RESCUED) != 0;
 	rc.window = WINDOW_BYTES;
 	r->heartbeat_ms = rc.heartbeat_ms;
 	r->core = rcore_new(&rc, &ops);

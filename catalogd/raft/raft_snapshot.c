@@ -84,6 +84,9 @@ is_due(struct replica *r)
 	uint64_t entries = rcore_applied(r->core) - r->snap_index;
 	uint64_t log = disk_log_bytes(r->disk) - r->snap_log;
 
+	/* Entries that the leader lacks could not be taken out of a snapshot. */
+	if (!r->current && rcore_only_replayed(r->core))
+		return false;
 	/* After a downgrade, the earlier entries must leave the disk. */
 	if (replica_level(r).downgraded != r->snap_level.downgraded)
 		return true;

@@ -152,7 +152,8 @@ on_persisted(uint64_t index, void *arg)
 			finish_bootstrap(r);
 		return;
 	}
-	if ((r->meta.flags & META_HAS_LOG) == 0) {
+	if ((r->meta.flags & (META_HAS_LOG | META_RESCUED)) != META_HAS_LOG) {
+		r->meta.flags &= ~(uint32_t)META_RESCUED;
 		r->meta.flags |= META_HAS_LOG;
 		disk_meta_write(r->disk, &r->meta);
 	}

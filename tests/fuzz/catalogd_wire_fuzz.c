@@ -74,7 +74,8 @@ on_lost(void *tag, bool logged, void *arg)
 static struct rcore *
 follower(void)
 {
-	static const struct rcore_conf conf = { 1, 7, 1000, 100, 65536 };
+	static const struct rcore_conf conf = { .id = 1, .seed = 7,
+	    .election_ms = 1000, .heartbeat_ms = 100, .window = 65536 };
 	static const struct rcore_ops ops = { on_meta, on_append, on_send,
 	    on_send_snapshot, on_want, on_apply, on_lost, NULL };
 	static const struct rcore_member m[] = {

@@ -1190,7 +1190,91 @@ START_TEST(leader_without_a_committed_entry_replaces_nothing)
 }
 END_TEST
 
+START_TEST(refused_pre_vote_names_the_higher_term)
+{
+	struct peer_msg m = { .type = PEER_VOTE, .term = 9, .candidate = 3,
+	    .index = 1, .index_term = 1 };
+	struct world w;
+
+	setup(&w, 1, 3, 3);
+	rcore_receive(w.c, w.now, 3, &m);
+	m.term = m.candidate = m.index = 2;
+	m.flags = PEER_PRE_VOTE;
+	rcore_receive(w.c, w.now, 2, &m);
+	ck_assert_uint_eq(w.sent.flags, PEER_PRE_VOTE);
+	ck_assert_uint_eq(w.sent.term, 9);
+	rcore_free(w.c);
+}
+END_TEST
+
+/* Starts from five entries, of which three are known to be committed. */
+static void
+restart(struct world *w, bool rescued)
+{
+	struct rcore_conf conf = { .id = 1, .election_ms = 1000, .skip = 500,
+	    .heartbeat_ms = 100, .window = 1u << 20, .rescued = rescued };
+	struct rcore_ops ops = { on_meta, on_append, on_send, on_snapshot,
+	    on_want, on_apply, on_lost, w };
+	struct log_entry e[] = { change(1, 3), change(2, 4), change(2, 5),
+	    change(2, 4), change(2, 3) };
+
+	for (size_t i = 0; i < NELEM(e); i++)
+		e[i].index = i + 1;
+	e[3].commit = 3;
+	*w = (struct world){ .now = 1000, .c = rcore_new(&conf, &ops) };
+	ck_assert_int_eq(rcore_start(w->c, w->now, 2, 0, NULL, e, NELEM(e)), 0);
+}
+
+START_TEST(only_the_first_election_skips_terms)
+{
+	struct peer_msg m = { .type = PEER_VOTED,
+	    .flags = PEER_PRE_VOTE | PEER_GRANTED };
+	struct world w;
+
+	restart(&w, false);
+	for (uint64_t term = 503; term <= 504; term++) {
+		rcore_tick(w.c, w.now += 3000);
+		m.term = w.sent.term;
+		rcore_receive(w.c, w.now, 2, &m);
+		ck_assert_uint_eq(w.term, term);
+		ck_assert_uint_eq(w.sent.term, term);
+	}
+	rcore_free(w.c);
+}
+END_TEST
+
+START_TEST(replayed_entries_are_replaced_only_after_a_rescue)
+{
+	struct log_entry e = command(3);
+	struct world w;
+
+	restart(&w, false);
+	ck_assert_uint_eq(w.applied, 3);
+	append(&w, 2, 3, 3, 2, 3, &e, 1);
+	ck_assert(!rcore_diverged(w.c));
+	ck_assert_uint_eq(rcore_nservers(w.c), 5);
+	rcore_free(w.c);
+
+	restart(&w, false);
+	append(&w, 2, 3, 1, 1, 1, &e, 1);
+	ck_assert(rcore_diverged(w.c));
+	ck_assert_uint_eq(w.applied, 5);
+	ck_assert_uint_eq(w.kept, 0);
+	rcore_free(w.c);
+
+	restart(&w, true);
+	append(&w, 2, 3, 1, 1, 2, &e, 1);
+	ck_assert(!rcore_diverged(w.c));
+	ck_assert_uint_eq(w.applied, 2);
+	ck_assert_uint_eq(rcore_nservers(w.c), 3);
+	rcore_free(w.c);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_core",
+    refused_pre_vote_names_the_higher_term,
+    only_the_first_election_skips_terms,
+    replayed_entries_are_replaced_only_after_a_rescue,
     leader_without_a_committed_entry_replaces_nothing,
     leader_keeps_what_a_member_lacks_up_to_a_limit,
     leader_drops_what_all_members_have,

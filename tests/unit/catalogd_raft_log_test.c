@@ -335,7 +335,46 @@ START_TEST(numbers_that_nobody_counts_to_are_refused)
 }
 END_TEST
 
+static void
+note_commit(const struct log_entry *e, void *arg)
+{
+	((uint64_t *)arg)[e->index - 10] = e->commit;
+}
+
+START_TEST(frame_records_no_commit_beyond_an_entry)
+{
+	/* The commit index, and what the entries 10 and 11 report. */
+	static const uint64_t cases[][3] = {
+		{ 0, 0, 0 }, { 1, 1, 1 }, { 10, 10, 10 }, { 11, 10, 11 },
+		{ 99, 10, 11 }
+	};
+	struct log_entry e = { .term = 1, .p = (const uint8_t *)"x", .len = 1 };
+	struct wbuf seg, f;
+	uint64_t commit[2];
+	const char *why;
+	size_t good;
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		wb_init(&seg, 0);
+		wb_init(&f, 0);
+		log_segment_head(&seg, 10);
+		log_frame_begin(&f, 10);
+		e.commit = cases[i][0];
+		for (e.index = 10; e.index <= 11; e.index++)
+			log_frame_add(&f, &e);
+		log_frame_end(&f, 2);
+		wb_bytes(&seg, f.p, f.len);
+		ck_assert_int_eq(log_scan(seg.p, seg.len, 10, true, note_commit,
+		    commit, &good, &why), LOG_OK);
+		ck_assert_mem_eq(commit, &cases[i][1], sizeof(commit));
+		wb_free(&seg);
+		wb_free(&f);
+	}
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_log",
+    frame_records_no_commit_beyond_an_entry,
     segment_reads_back_as_written,
     numbers_that_nobody_counts_to_are_refused,
     file_that_ends_in_its_last_frame_is_torn_there,

@@ -390,7 +390,7 @@ begin(struct sim *s)
 {
 	struct rcore_member m[NODES_MAX];
 	char address[NODES_MAX][16];
-	struct dentry e;
+	struct dentry e = { 0 };
 	unsigned i;
 
 	for (i = 0; i < s->conf.first; i++) {
@@ -443,6 +443,45 @@ sim_new(const struct sim_conf *conf, struct sim_result *res)
 	return s;
 }
 
+/* The server with the highest term could end any deadlock, so it goes first. */
+static struct node *
+next_to_stay_away(struct sim *s)
+{
+	unsigned first = rng_below(&s->rng, s->conf.servers);
+	struct node *best = NULL, *n;
+
+	for (unsigned i = 0; i < s->conf.servers; i++) {
+		n = &s->node[(first + i) % s->conf.servers];
+		if (n->down_until != UINT64_MAX &&
+		    (best == NULL || n->term > best->term))
+			best = n;
+	}
+	return best;
+}
+
+static void
+commit_without_a_minority(struct sim *s)
+{
+	uint64_t limit = s->now + SETTLE_MS, goal = s->res->acked + 50;
+	struct node *n;
+	unsigned i;
+
+	for (i = 0; i < (s->conf.servers - 1) / 2; i++) {
+		n = next_to_stay_away(s);
+		if (n->up)
+			node_crash(n);
+		n->down_until = UINT64_MAX;
+	}
+	while (s->res->broken == NULL && s->res->acked < goal && s->now < limit)
+		sim_step(s);
+	if (s->now >= limit) {
+		sim_broken(s, "a majority commits nothing without the others");
+		show(s);
+	}
+	for (i = 0; i < s->conf.servers; i++)
+		s->node[i].down_until = 0;
+}
+
 void
 sim_run(const struct sim_conf *conf, struct sim_result *res)
 {
@@ -453,6 +492,8 @@ sim_run(const struct sim_conf *conf, struct sim_result *res)
 		sim_step(s);
 	s->conf.faults = false;
 	memset(s->side, 0, sizeof(s->side));
+	if (!conf->membership)
+		commit_without_a_minority(s);
 	limit = s->now + SETTLE_MS;
 	while (res->broken == NULL && !settled(s) && s->now < limit)
 		sim_step(s);

@@ -6,6 +6,9 @@
  * Checked all the time: one leader a term, every server applies the same entry
  * at an index, what was acknowledged stays, commits do not go back, and a
  * leader that was confirmed has everything that was acknowledged before.
+ *
+ * When the faults end, a fixed membership must first commit while a minority
+ * stays away.  Then all servers return, and must agree.
  */
 #ifndef TESTS_UNIT_CATALOGD_RAFT_SIM_H
 #define TESTS_UNIT_CATALOGD_RAFT_SIM_H

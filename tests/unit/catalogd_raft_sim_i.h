@@ -15,13 +15,14 @@
 #define ENTRIES_MAX 200000
 #define PACKETS_MAX 8192
 #define TERMS_MAX 20000
+#define SKIP_MAX 64
 #define ELECTION_MS 150
 #define HEARTBEAT_MS 30
 #define SETTLE_MS 60000
 #define RAFT_CHANGE_TYPE 3
 
 struct dentry {
-	uint64_t term;
+	uint64_t term, commit;
 	uint8_t	 type;
 	uint8_t	*p;
 	size_t	 len;

@@ -133,6 +133,8 @@ op_append(const struct log_entry *e, size_t n, void *arg)
 	for (i = 0; i < n; i++) {
 		j->e[i].term = e[i].term;
 		j->e[i].type = e[i].type;
+		j->e[i].commit = e[i].commit < e[i].index ? e[i].commit :
+		    e[i].index;
 		j->e[i].len = e[i].len;
 		j->e[i].p = memcpy(xmalloc(e[i].len + 1), e[i].p, e[i].len);
 	}
@@ -269,6 +271,7 @@ node_start(struct node *n)
 	memset(&c, 0, sizeof(c));
 	c.id = sim_node_id(n->i);
 	c.seed = (unsigned)rng_next(&n->sim->rng);
+	c.skip = c.seed % SKIP_MAX;
 	c.election_ms = ELECTION_MS;
 	c.heartbeat_ms = HEARTBEAT_MS;
 	c.window = 2000;
@@ -288,6 +291,7 @@ node_start(struct node *n)
 		e[k].index = n->first + i;
 		e[k].term = n->log[i].term;
 		e[k].type = n->log[i].type;
+		e[k].commit = n->log[i].commit;
 		e[k].len = n->log[i].len;
 		e[k].p = memcpy(xmalloc(e[k].len + 1), n->log[i].p, e[k].len);
 		k++;
@@ -306,6 +310,8 @@ node_start(struct node *n)
 	if (rcore_start(n->c, n->sim->now, n->term, n->vote,
 	    n->snap.index > 0 ? &ls : NULL, e, k) == -1)
 		sim_broken(n->sim, "a server cannot start again");
+	if (k > 0 && n->applied < e[k - 1].commit)
+		sim_broken(n->sim, "a server has not replayed its log");
 	free(e);
 }
 

@@ -66,6 +66,16 @@ START_TEST(three_servers_agree_over_connections_that_break)
 }
 END_TEST
 
+/* Few endings have a deadlock to resolve, so this takes many short runs. */
+START_TEST(two_of_three_servers_always_elect_a_leader)
+{
+	struct sim_conf c = { .servers = 3, .first = 3, .ms = 2500,
+	    .ordered = true, .faults = true };
+
+	run_seeds(c, seeds(400));
+}
+END_TEST
+
 START_TEST(five_servers_agree_whatever_the_network_does)
 {
 	struct sim_conf c = { .servers = 5, .first = 5, .ms = 20000,
@@ -239,6 +249,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_raft_sim",
     three_servers_agree_over_connections_that_break,
+    two_of_three_servers_always_elect_a_leader,
     five_servers_agree_whatever_the_network_does,
     memberships_change_under_faults,
     memberships_change_whatever_the_network_does,

@@ -12,9 +12,9 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
-#include "common/base/version.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/proc.h"
 
@@ -103,8 +103,7 @@ recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 	if (there > voters / 2)
 		return "a quorum of the servers is alive";
 	if (ahead)
-		return "another live server has a longer log or a more recent "
-		    "one; recover on that server";
+		return "another live server has a more recent log; recover there";
 	if (n == 0 || replica_in_memory(srv->replica))
 		return "there is no Raft log to recover from";
 	if (srv->agent.read_replica)
@@ -208,7 +207,7 @@ recovery_report_peer(const struct server *srv, const struct member *m,
 	    "%016llx, and that of %s is %016llx.%s",
 	    (unsigned long long)id->is.cluster, srv->agent.node_name,
 	    (unsigned long long)replica_cluster(srv->replica),
-	    version_minor(str_or(id->is.version, "")) >= SAME_ID_MINOR ? "" :
+	    version_minor(id->is.version) >= SAME_ID_MINOR ? "" :
 	    " It runs disco 0.9 or earlier, which cannot recover together with "
 	    "a later version.");
 }

@@ -259,6 +259,9 @@ judge_applied(struct server *srv)
 	    (changed = store_acl_changed(srv->store)) == srv->acl_changed)
 		return;
 	srv->acl_changed = changed;
+	/* A restart without a quorum must not undo a revocation. */
+	if (srv->started)
+		replica_record_commit(srv->replica);
 	calls_requeue(srv, CALL_HELD);
 	if (srv->started && srv->env.rights != NULL)
 		srv->env.rights(srv->env.arg);

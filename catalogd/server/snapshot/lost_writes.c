@@ -37,8 +37,9 @@ lost_writes_free(struct lost_writes *l)
 }
 
 static void
-on_saved(void)
+on_saved(struct server *srv)
 {
+	replica_set_rescued(srv->replica);
 	log_warnx("raft: restarting to follow the leader; run \"discoctl "
 	    "doctor\" to recover the writes that it lacks");
 	exit(PROC_EXIT_RESTART);

@@ -55,7 +55,8 @@ struct snap_files {
 	int			 report_fd;	/* the worker's pipe */
 	int64_t			 saved_s;	/* the newest backup, or 0 */
 	int64_t			 enabled_s;	/* when the interval was set */
-	void			(*done)(void);	/* NULL if it is periodic */
+	/* This is NULL for periodic backups. */
+	void			(*done)(struct server *);
 	int64_t			 new_log_s;	/* the time of NEW_LOG, or 0 */
 	uint64_t		 waited_ms;	/* for a leader, unreported */
 };
@@ -332,7 +333,7 @@ on_ended(int status, void *arg)
 		condition_clear(CONDITION_BACKUP_FAILED, NULL);
 		f->saved_s = ev_wall_ns() / NS_PER_S;
 		if (f->done != NULL) {
-			f->done();
+			f->done(f->server);
 			return;
 		}
 	} else {
@@ -423,7 +424,7 @@ snap_files_configure(struct snap_files *f, int64_t interval_ns, uint64_t retain)
 }
 
 void
-snap_files_save_once(struct snap_files *f, void (*done)(void))
+snap_files_save_once(struct snap_files *f, void (*done)(struct server *))
 {
 	f->done = done;
 	snap_files_configure(f, (int64_t)RETRY_MS * NS_PER_MS, UINT64_MAX);

@@ -29,7 +29,7 @@ void snap_files_configure(struct snap_files *, int64_t interval_ns,
  * Writes one backup now, even without a leader, and removes none.  It retries
  * until the file is durable, and then calls done.
  */
-void snap_files_save_once(struct snap_files *, void (*done)(void));
+void snap_files_save_once(struct snap_files *, void (*done)(struct server *));
 /* Returns the shown path of the newest backup, or NULL.  The caller frees it. */
 char *snap_files_newest(const struct snap_files *);
 

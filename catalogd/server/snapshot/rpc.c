@@ -32,6 +32,7 @@
 #include "catalogd/raft/fork_worker.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/history.h"
+#include "catalogd/server/server.h"
 #include "catalogd/server/snapshot/rpc.h"
 #include "catalogd/server/snapshot/save.h"
 #include "catalogd/server/snapshot/snapshot.h"
@@ -462,10 +463,15 @@ serve(struct exchange *x)
 	char	addr[ADDR_TEXT_MAX];
 	int	led = server_leader(x->all->server, addr, sizeof(addr));
 
-	if (led == 1 || x->req.allow_stale)
+	if (led == 1 ||
+	    (x->req.allow_stale && server_names_known(x->all->server)))
 		serve_here(x);
 	else if (led == 0)
 		dial(x, addr);
+	else if (x->req.allow_stale && x->req.op == SNAPSHOT_SAVE)
+		refuse(x, "the server has not caught up with a leader since it "
+		    "started, so the backup could lack data; stop its agent, and "
+		    "run \"discod -save FILE -data-dir DIR\" there");
 	else
 		refuse(x, ERR_NO_LEADER);
 }

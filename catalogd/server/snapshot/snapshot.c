@@ -361,6 +361,9 @@ snapshot_apply(struct server *srv, uint64_t index, const uint8_t *entry,
 		error = p->bytes.len == p->total ? part_install(srv, index) :
 		    "the snapshot was received incompletely";
 		part_clear(p);
+		/* A restore replaces the tokens too; see judge_applied(). */
+		if (srv->started)
+			replica_record_commit(srv->replica);
 	}
 	if (s->job == NULL || s->job->id != id)
 		return true;
