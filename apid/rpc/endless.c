@@ -62,6 +62,8 @@ endless_start(struct endless *f, struct request *r)
 	f->r = r;
 	wb_init(&f->out, 0);
 	r->give = give;
+	/* A socket can have one watch.  This ends that of a suspended request. */
+	reply_empty(r, 200);
 	info = MHD_get_connection_info(r->conn,
 	    MHD_CONNECTION_INFO_CONNECTION_FD);
 	if (info != NULL) {
@@ -71,7 +73,6 @@ endless_start(struct endless *f, struct request *r)
 	}
 	if (r->apid->http.acl)
 		f->authz = authz_watch_new(r, endless_end, f);
-	reply_empty(r, 200);
 }
 
 void
