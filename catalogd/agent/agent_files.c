@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +64,10 @@ struct commit {
 	struct agent_files	*files;
 	struct file_batch	 batch;
 	struct strs		 services, checks;	/* their IDs */
+	void			*saved;		/* a tree of the written paths */
 	bool			 tokens;
+	/* The IDs that the agent has dropped while it applied the request. */
+	struct strs		 dropped_services, dropped_checks;
 };
 
 struct agent_files {
@@ -277,7 +281,16 @@ staged(struct agent_files *f)
 	return f->staged;
 }
 
-/* obj is NULL to remove the file. */
+static int
+compare_paths(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/*
+ * obj is NULL to remove the file.  That is ignored if the request has saved it,
+ * as when a check moves from a sidecar to its service.
+ */
 static void
 stage(struct agent_files *f, int which, const char *id, struct schema *schema,
     const void *obj)
@@ -285,6 +298,7 @@ stage(struct agent_files *f, int which, const char *id, struct schema *schema,
 	struct commit	*c;
 	size_t		 len;
 	char		*text = NULL, *path;
+	bool		 saved;
 
 	if (f->dir == NULL)
 		return;
@@ -292,7 +306,12 @@ stage(struct agent_files *f, int which, const char *id, struct schema *schema,
 	if (obj != NULL)
 		text = persist_encode(schema, obj, &len);
 	path = path_of(f, which, id);
-	file_batch_add(&c->batch, path, text);
+	saved = tfind(path, &c->saved, compare_paths) != NULL;
+	if (obj != NULL && !saved &&
+	    tsearch(xstrdup(path), &c->saved, compare_paths) == NULL)
+		fatalx("out of memory");
+	if (obj != NULL || !saved)
+		file_batch_add(&c->batch, path, text);
 	strs_add(which == DIR_SERVICES ? &c->services : &c->checks, id);
 	free(path);
 	free(text);
@@ -361,6 +380,9 @@ commit_free(struct commit *c)
 	file_batch_clear(&c->batch);
 	strs_clear(&c->services);
 	strs_clear(&c->checks);
+	tdestroy(c->saved, free);
+	strs_clear(&c->dropped_services);
+	strs_clear(&c->dropped_checks);
 	free(c);
 }
 
@@ -461,14 +483,39 @@ undo(struct agent_files *f, const struct commit *c, struct agent *a,
 	log_undo_failure(commit_start(f, on_undo));
 }
 
+/*
+ * A request can drop an ID and then register it again.  Its file is already
+ * the new one, so only the IDs that are still gone lose theirs.
+ */
+static void
+remove_dropped(struct agent_files *f, const struct commit *c, struct agent *a)
+{
+	const struct local_service	*s;
+	const struct local_check	*chk;
+
+	for (size_t i = 0; i < c->dropped_services.n; i++) {
+		s = agent_service_find(a, c->dropped_services.item[i]);
+		if (s == NULL || s->source != AGENT_REMOTE)
+			agent_files_drop_service(f, c->dropped_services.item[i]);
+	}
+	for (size_t i = 0; i < c->dropped_checks.n; i++) {
+		chk = agent_check_find(a, c->dropped_checks.item[i]);
+		if (chk == NULL || chk->source != AGENT_REMOTE)
+			agent_files_drop_check(f, c->dropped_checks.item[i]);
+	}
+}
+
 void
 agent_files_end_commit(struct agent_files *f, bool applied, struct agent *a,
     uint64_t now, int64_t wall_ns)
 {
-	if (!applied && f->written->batch.began)
-		undo(f, f->written, a, now, wall_ns);
-	commit_free(f->written);
+	struct commit	*c = f->written;
+
 	f->written = NULL;
+	remove_dropped(f, c, a);
+	if (!applied && c->batch.began)
+		undo(f, c, a, now, wall_ns);
+	commit_free(c);
 }
 
 /* ---- background writes ---- */
@@ -532,6 +579,10 @@ agent_files_drop_service(struct agent_files *f, const char *id)
 {
 	if (f->dir == NULL)
 		return;
+	if (f->written != NULL) {
+		strs_add(&f->written->dropped_services, id);
+		return;
+	}
 	f->outdated = true;
 	change(f, WRITER_REMOVE, path_of(f, DIR_SERVICES, id), NULL);
 }
@@ -545,6 +596,10 @@ agent_files_drop_check(struct agent_files *f, const char *id)
 {
 	if (f->dir == NULL)
 		return;
+	if (f->written != NULL) {
+		strs_add(&f->written->dropped_checks, id);
+		return;
+	}
 	if (!f->outdated && f->writing != NULL)
 		f->outdated = strs_has(&f->writing->checks, id);
 	change(f, WRITER_REMOVE, path_of(f, DIR_CHECKS, id), NULL);
