@@ -140,13 +140,13 @@ source_cmp(const void *pa, const void *pb)
 	return c != 0 ? c : strcmp(str_or(a->name, ""), str_or(b->name, ""));
 }
 
-/* Returns a shallow copy of the sources.  The caller frees its array. */
+/* Returns a shallow copy from a position on.  The caller frees its array. */
 static struct entry_source_vec
-sorted_sources(const struct config_entry *e)
+sorted_sources(const struct config_entry *e, size_t from)
 {
 	struct entry_source_vec	v = { 0 };
 
-	for (size_t i = 0; e != NULL && i < e->sources.n; i++)
+	for (size_t i = from; e != NULL && i < e->sources.n; i++)
 		*(struct entry_source *)VEC_ADD(&v) = e->sources.item[i];
 	if (v.n > 1)
 		qsort(v.item, v.n, sizeof(*v.item), source_cmp);
@@ -196,13 +196,31 @@ record_source(struct store *s, uint64_t index, char *destination,
 	free(r.name);
 }
 
+/* Returns how many sources at the start of both lists have not changed. */
+static size_t
+count_unchanged(const struct entry_source_vec *a,
+    const struct entry_source_vec *b)
+{
+	size_t	n = 0;
+
+	while (n < a->n && n < b->n &&
+	    source_cmp(&a->item[n], &b->item[n]) == 0 &&
+	    str_equal(a->item[n].action, b->item[n].action) &&
+	    same_permissions(&a->item[n], &b->item[n]))
+		n++;
+	return n;
+}
+
 /* Each source that has changed gets a row, however the entry was written. */
 static void
 record_intentions(struct store *s, uint64_t index, char *destination,
     const struct config_entry *was, const struct config_entry *is,
     struct changes *ch)
 {
-	struct entry_source_vec	a = sorted_sources(was), b = sorted_sources(is);
+	size_t			from = was == NULL || is == NULL ? 0 :
+				    count_unchanged(&was->sources, &is->sources);
+	struct entry_source_vec	a = sorted_sources(was, from);
+	struct entry_source_vec	b = sorted_sources(is, from);
 
 	for (size_t i = 0, k = 0; i < a.n || k < b.n;) {
 		int	c = i == a.n ? 1 : k == b.n ? -1 :

@@ -307,11 +307,52 @@ normalize_source(const struct config_entry *e, struct entry_source *s,
 	s->created = s->updated = (struct gotime){ 0 };
 }
 
+static int
+source_cmp(const struct entry_source *a, const struct entry_source *b)
+{
+	int c;
+
+	if ((c = strcmp(str_or(a->name, ""), str_or(b->name, ""))) != 0 ||
+	    (c = strcmp(str_or(a->peer, ""), str_or(b->peer, ""))) != 0)
+		return c;
+	return strcmp(str_or(a->group, ""), str_or(b->group, ""));
+}
+
+/* Equal sources stay in the order of their list. */
+static int
+source_pointer_cmp(const void *pa, const void *pb)
+{
+	const void	*a = *(const void *const *)pa;
+	const void	*b = *(const void *const *)pb;
+	int		 c = source_cmp(a, b);
+
+	return c != 0 ? c : (a > b) - (a < b);
+}
+
+/* Returns the first source that repeats an earlier one, or NULL. */
+static const struct entry_source *
+first_duplicate(const struct entry_source_vec *sources)
+{
+	const void	**sorted = xcalloc(sources->n, sizeof(*sorted));
+	const void	 *first = NULL;
+
+	for (size_t i = 0; i < sources->n; i++)
+		sorted[i] = &sources->item[i];
+	qsort(sorted, sources->n, sizeof(*sorted), source_pointer_cmp);
+	for (size_t i = 1; i < sources->n; i++)
+		if ((first == NULL || sorted[i] < first) &&
+		    source_cmp(sorted[i - 1], sorted[i]) == 0)
+			first = sorted[i];
+	free(sorted);
+	return first;
+}
+
 char *
 config_sources_check(struct config_entry *e, bool by_id)
 {
-	struct entry_source	*list = e->sources.item;
-	char			*error;
+	struct entry_source		*list = e->sources.item;
+	const struct entry_source	*duplicate;
+	char				*error;
 
 	e->hash = 0;
 	if (str_empty(e->name))
@@ -327,15 +368,13 @@ config_sources_check(struct config_entry *e, bool by_id)
 		normalize_source(e, &list[i], by_id);
 		intention_source_settle(list, i);
 	}
+	duplicate = first_duplicate(&e->sources);
 	for (size_t i = 0; i < e->sources.n; i++) {
 		if ((error = check_source(e, &list[i], by_id)) != NULL)
 			return in_item("Sources", i, ".", error);
-		for (size_t k = 0; k < i; k++)
-			if (strcmp(list[k].name, list[i].name) == 0 &&
-			    same(list[k].peer, list[i].peer) &&
-			    same(list[k].group, list[i].group))
-				return error_format("Sources[%zu] defines "
-				    "\"%s\" more than once", i, list[i].name);
+		if (&list[i] == duplicate)
+			return error_format("Sources[%zu] defines \"%s\" more "
+			    "than once", i, list[i].name);
 	}
 	return NULL;
 }
