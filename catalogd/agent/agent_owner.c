@@ -8,6 +8,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/maintenance.h"
+#include "common/model/tag_copies.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
@@ -157,6 +158,26 @@ gain_of_checks(struct agent *a, const struct local_service *old,
 	return n;
 }
 
+/*
+ * This binds the callers that have no quota.  The servers cannot apply their own
+ * limit, because the checks reach them in many small requests.
+ */
+static int
+admit_tag_copies(struct agent *a, const struct node_service *svc, size_t nchecks,
+    struct agent_error *err)
+{
+	struct quota_copies	 copies = { 0 };
+	struct local_check	*c = NULL;
+	size_t			 registered = 0;
+
+	while ((c = agent_check_of(a, svc->id, c)) != NULL)
+		registered += !c->deleted;
+	if (tag_copies_add(&copies, &svc->tags,
+	    nchecks > registered ? nchecks : registered))
+		return 0;
+	return def_error(err, CALL_INVALID, TAG_COPIES_ERROR);
+}
+
 int
 agent_admit_service(struct agent *a, const struct acl *acl,
     const struct node_service *svc, const struct check_def **defs, size_t n,
@@ -168,7 +189,7 @@ agent_admit_service(struct agent *a, const struct acl *acl,
 	size_t				 max, gain;
 
 	if (acl != NULL && acl_is_manager(acl))
-		return 0;
+		return admit_tag_copies(a, svc, n, err);
 	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
 	gain = weight_gain(old == NULL ? 0 :
 	    weight_for(owner, old->owner, old->weight), weight_of_service(svc));

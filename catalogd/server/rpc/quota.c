@@ -173,6 +173,8 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 	struct health_check stored = *c, before;
 	struct owner_name o, former;
 
+	if (is_exempt(w->reply))
+		return true;
 	/* The store copies these into the check. */
 	if (s != NULL) {
 		stored.service_name = s->service;
@@ -199,21 +201,12 @@ static bool
 check_size_fits(const struct catalog_write *w, const struct health_check *c,
     const struct node_service *s)
 {
-	struct quota_copies sum = *w->copies;
-
-	for (size_t i = 0; s != NULL && i < s->tags.n; i++) {
-		sum.tags++;
-		sum.bytes += strlen(str_or(s->tags.item[i], ""));
+	if (s != NULL && !tag_copies_add(w->copies, &s->tags, 1)) {
+		reply_error(w->reply, TAG_COPIES_ERROR);
+		return false;
 	}
-	if (sum.tags <= QUOTA_COPIED_TAGS && sum.bytes <= QUOTA_COPIED_BYTES) {
-		*w->copies = sum;
-		return size_fits("check", &health_check_schema, c,
-		    QUOTA_CATALOG_BYTES, w->reply);
-	}
-	reply_error(w->reply, "the request is too large with the copies of the "
-	    "service's tags in each check (limit: %u tags and %u bytes); send "
-	    "fewer checks at once", QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
-	return false;
+	return is_exempt(w->reply) || size_fits("check", &health_check_schema,
+	    c, QUOTA_CATALOG_BYTES, w->reply);
 }
 
 /* An agent's new status must arrive, even if there is no room for its output. */
@@ -245,11 +238,10 @@ quota_register(struct server *srv, struct register_request *q, struct reply *r)
 	struct quota_copies copies = { 0 };
 	struct catalog_write w;
 
-	if (is_exempt(r))
-		return true;
 	w = write_to(srv, srv->store, q->node, &copies, r);
-	if ((store_register_writes_node(srv->store, q) && !node_fits(&w, &n)) ||
-	    (q->service != NULL && !service_fits(&w, q->service)))
+	if (!is_exempt(r) &&
+	    ((store_register_writes_node(srv->store, q) && !node_fits(&w, &n)) ||
+	    (q->service != NULL && !service_fits(&w, q->service))))
 		return false;
 	for (size_t i = 0; i < q->checks.n; i++) {
 		s = service_of(&w, &q->checks.item[i], q->service);
@@ -270,7 +262,7 @@ quota_output(struct server *srv, const struct acl *acl,
 	bool fits;
 
 	next.output = output;
-	fits = is_exempt(&r) || check_has_room(&w, &next, NULL);
+	fits = check_has_room(&w, &next, NULL);
 	reply_clear(&r);
 	return fits;
 }
@@ -289,7 +281,8 @@ quota_txn_op(struct server *srv, const struct store *store,
 	const struct node_service *s;
 	struct catalog_write w;
 
-	if (is_exempt(r) || op->kv != NULL)
+	if (op->kv != NULL ||
+	    (is_exempt(r) && (op->node != NULL || op->service != NULL)))
 		return true;
 	if (op->node != NULL) {
 		w = write_to(srv, store, op->node->node.node, copies, r);

@@ -1,6 +1,7 @@
 /*
  * Quotas: how many rows a caller with limited permissions can create, and how
  * large they can be.  They do not apply to management tokens, or without ACLs.
+ * Only the limit in tag_copies.h binds every caller.
  *
  * Each function returns false and sets the reply's error if a quota is
  * exceeded.  Writes that have not been applied yet count only for the quotas
@@ -12,6 +13,8 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+
+#include "common/model/tag_copies.h"
 
 struct acl;
 struct coordinate_update;
@@ -32,16 +35,6 @@ struct txn_op;
 #define QUOTA_CATALOG_BYTES	(1u << 20)
 #define QUOTA_SESSION_BYTES	(16u << 10)
 #define QUOTA_QUERY_BYTES	(16u << 10)
-
-/*
- * Every server copies a service's tags into each check that a request writes.
- * These are the copies of one request so far.  Begin with zeroes.
- */
-struct quota_copies {
-	size_t	tags, bytes;
-};
-#define QUOTA_COPIED_TAGS	(1u << 17)
-#define QUOTA_COPIED_BYTES	(8u << 20)
 
 /*
  * These two expect a request whose defaults are filled in.  The first removes

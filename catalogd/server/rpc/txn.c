@@ -167,6 +167,21 @@ check_op(const struct store *st, size_t i, void *arg)
 	return false;
 }
 
+/* Returns true if a check can get its tags from an earlier operation. */
+static bool
+copies_new_tags(const struct txn_op_vec *ops)
+{
+	bool tags = false;
+
+	for (size_t i = 0; i < ops->n; i++) {
+		if (tags && ops->item[i].check != NULL)
+			return true;
+		if (ops->item[i].service != NULL)
+			tags |= ops->item[i].service->service.tags.n > 0;
+	}
+	return false;
+}
+
 /*
  * Returns true if the permission for an operation can depend on earlier ones.
  * That for a key depends only on its name.
@@ -202,7 +217,7 @@ check_ops(struct server *srv, const struct acl *acl,
 		if (v.acl != NULL && ops->item[i].kv != NULL)
 			hide_absence(v.acl, ops->item[i].kv);
 	}
-	if (needs_preview(v.acl, ops))
+	if (needs_preview(v.acl, ops) || copies_new_tags(ops))
 		store_txn_preview(srv->store, ops, check_op, &v);
 	else
 		for (i = 0; i < ops->n; i++)
