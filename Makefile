@@ -78,7 +78,8 @@ MAKEFLAGS += --no-print-directory
 CC	?= cc
 STRIP	?= -s
 OPT_asan = -O0 -g1
-OPT	?= $(or $(OPT_$(VARIANT)),-O2 -g)
+# The symbols and the build ID must not depend on where the tree is.
+OPT	?= $(or $(OPT_$(VARIANT)),-O2 -g '-fdebug-prefix-map=$(CURDIR)=.')
 WARN	 = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wshadow \
 	   -Werror=implicit-function-declaration -Wpointer-arith -Wwrite-strings -Wundef -Wformat=2 -Wvla
 # Where a word has 32 bits, a file may be larger than it can tell all the same.
@@ -87,6 +88,9 @@ CFLAGS_ALL = -std=gnu11 $(OPT) $(WARN) $(if $(WERROR),-Werror) -D_GNU_SOURCE $(L
 	   -fstack-protector-strong -fPIE -I. $(VARIANT_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 LDFLAGS_ALL = -pie -Wl,-z,relro,-z,now -Wl,--as-needed $(VARIANT_CFLAGS) \
 	   $(CFLAGS) $(LDFLAGS)
+# Crash reports need these.  Only 32-bit processors lack unwind tables by default.
+CFLAGS_ALL += $(if $(LARGE),-funwind-tables)
+LDFLAGS_ALL += -Wl,--build-id $(if $(filter asan,$(VARIANT)),,-static-libgcc)
 
 # One build serves the sanitizers, the fuzzers and clang's warnings.
 ifeq ($(VARIANT),asan)

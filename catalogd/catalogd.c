@@ -42,6 +42,7 @@
 #include "catalogd/takeover/examine.h"
 #include "catalogd/takeover/takeover.h"
 #include "catalogd/upgrade.h"
+#include "common/base/crash.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -929,6 +930,7 @@ main(int argc, char **argv)
 	struct dns_workers	 dns = { 0 };
 	struct catalogd		 c = { .dns = &dns };
 
+	crash_init("catalogd");
 	libcrypto_init();
 	if (argc > 1 && (strcmp(argv[1], "-save") == 0 ||
 	    strcmp(argv[1], "-salvage") == 0))

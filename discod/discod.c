@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/base/crash.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
@@ -288,6 +289,7 @@ main(int argc, char **argv)
 	memory_start();
 	start_stdio();
 	log_init("discod");
+	crash_init("discod");
 	/* The keys of all daemons pass through here. */
 	if (sandbox_keep_memory() == -1)
 		log_warn("cannot disable core dumps and ptrace");

@@ -362,6 +362,12 @@ log_output_set_path(struct log_output *o, const char *path,
 	o->rotation = *rotation;
 }
 
+const int *
+log_output_fd(const struct log_output *o)
+{
+	return o == NULL ? NULL : &o->fd;
+}
+
 void
 log_output_free(struct log_output *o)
 {

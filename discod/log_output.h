@@ -29,6 +29,8 @@ void log_output_use_json(struct log_output *);
  */
 void log_output_set_path(struct log_output *, const char *path,
     const struct log_rotation *);
+/* Returns where the output keeps its current descriptor, or NULL for NULL. */
+const int *log_output_fd(const struct log_output *);
 /* The writer must have finished the output's lines.  NULL is allowed. */
 void log_output_free(struct log_output *);
 

@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/crash.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
@@ -461,6 +462,8 @@ sinks_open(struct parent *p)
 	for (i = 0; i < p->nkids; i++)
 		p->kids[i].sink = sink_new(p, p->kids[i].proc);
 	log_to(copy_fd(p, p->kids[PROC_DISCOD].sink->wr));
+	crash_bypass_log(p->kids[PROC_DISCOD].sink->file.path == NULL ? NULL :
+	    log_output_fd(p->kids[PROC_DISCOD].sink->file.output));
 	exit_parent = p;
 	exit_pid = getpid();
 	(void)atexit(flush_at_exit);
@@ -479,6 +482,7 @@ sinks_close(struct parent *p)
 	/* A stalled thread still uses its outputs until the process ends. */
 	if (!flush(p))
 		return;
+	crash_bypass_log(NULL);
 	for (i = 0; i < p->nkids; i++) {
 		sink_free(p->kids[i].sink);
 		p->kids[i].sink = NULL;

@@ -31,6 +31,12 @@ close_from_to(int from, int to)
 {
 	long	max;
 
+	/* Standard error stays open for a crash report. */
+	if (from <= STDERR_FILENO && to >= STDERR_FILENO) {
+		for (; from < STDERR_FILENO; from++)
+			close(from);
+		from++;
+	}
 	if (from > to ||
 	    fd_close_range((unsigned)from, (unsigned)to, false) == 0)
 		return;

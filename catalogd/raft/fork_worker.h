@@ -1,6 +1,6 @@
 /*
  * A process for one piece of work, forked from a daemon, that has nothing of it
- * but its memory: no connection, link or signal handler.
+ * but its memory, its standard error and its crash handler.
  */
 #ifndef CATALOGD_RAFT_FORK_WORKER_H
 #define CATALOGD_RAFT_FORK_WORKER_H
@@ -12,7 +12,7 @@
 struct ev;
 struct worker;
 
-/* fork(); the new process keeps only these descriptors, in rising order. */
+/* fork(); the new process also keeps these descriptors, in rising order. */
 pid_t fork_alone(const int *keep, size_t n);
 /* Returns the wait status of such a process.  It blocks; use it at start-up. */
 int wait_alone(pid_t);

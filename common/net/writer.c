@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/crash.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
@@ -158,6 +159,7 @@ thread_main(void *arg)
 	struct writer	*w = arg;
 	struct job	*j;
 
+	crash_init_thread();
 	while ((j = take_job(w)) != NULL)
 		finish_job(w, j, j->work != NULL ? j->work(j->arg) :
 		    change_file(j));
@@ -409,7 +411,7 @@ writer_strerror(int error)
 	    "too many writes are waiting for the disk" : strerror(error);
 }
 
-/* The thread blocks all signals, because they are meant for the loop. */
+/* The thread blocks the signals that are meant for the loop. */
 static void
 start_thread(struct writer *w)
 {

@@ -26,6 +26,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/crash.h"
 #include "common/base/limit.h"
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
@@ -663,6 +664,7 @@ child_main(int argc, char **argv, const struct child_ops *ops, void *arg)
 	(void)argv;
 	log_init(proc_name(ops->self));
 	memory_start();
+	crash_init(proc_name(ops->self));
 	need_discod(proc_name(ops->self));
 	ignore_signals();
 
