@@ -23,7 +23,7 @@ part_gate() {
 
 part_sanitize() {
 	step clang make -j"$CPUS" VARIANT=asan all tests-built || return
-	step sanitizers tests/run build/asan unit net/walkthrough
+	step sanitizers tests/run build/asan unit net/walkthrough net/odd-requests
 	step fuzz mk/fuzz 60
 }
 
@@ -50,7 +50,8 @@ part_long-analysis() {
 	local i
 	step simulators make -j"$CPUS" "${FLAGS[@]}" tests-built || return
 	step lint-everything env SINCE= mk/lint
-	step sim-sanitized make -j"$CPUS" VARIANT=asan check-sim
+	step sim-sanitized make -j"$CPUS" VARIANT=asan all check-sim
+	variant odd-requests BUILD=build/asan ROUNDS=10 tests/net/odd-requests
 	variant fuzz-long mk/fuzz 1800
 	for i in {1..20}; do
 		step "sim-$i" "$BUILD/tests/sim/sim" -s "$(date +%s)$i" -n 80 mixed

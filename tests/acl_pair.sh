@@ -22,4 +22,8 @@ pair_restart() { stop_agent node2 && stop_agent node1 && pair_start; }
 # pair_signal_server SIGNAL: signals all of the server's processes.
 pair_signal_server() { { pid_of node1; children_of "$(pid_of node1)"; } | xargs kill "-$1"; }
 
-pair_survived() { not_logged "exited after" "$T"/node[12]/log/discod.log; }
+# The second check covers the workers.
+pair_survived() {
+	not_logged "exited after" "$T"/node[12]/log/discod.log &&
+	    no_match " crashed with signal " "$T"/node[12]/log/*.log
+}
