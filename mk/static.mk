@@ -62,11 +62,15 @@ $(STATIC)/all.o: $(BUILD)/disco/disco.o $(PROGRAMS:%=$(STATIC)/%.o) $(BUILD)/lib
 	$(TOOL)-objcopy --keep-global-symbol main $@.tmp $@
 	rm $@.tmp
 
+# disco.debug has the symbols, with which mk/backtrace reads a crash report.
 $(STATIC)/disco: $(STATIC)/all.o $(STATIC)/libraries.c $(ARCHIVES)
 	$(call say,LD,$@)
-	$(STATIC_CC) $(STATIC_LDFLAGS_$(STATIC_ARCH)) $(STRIP) -Wl,-z,relro,-z,now,--gc-sections \
-	    -o $@ $(STATIC)/all.o $(STATIC)/libraries.c \
+	$(STATIC_CC) $(STATIC_LDFLAGS_$(STATIC_ARCH)) -Wl,-z,relro,-z,now,--gc-sections,--build-id \
+	    -o $@.tmp $(STATIC)/all.o $(STATIC)/libraries.c \
 	    -Wl,--start-group $(ARCHIVES) -lresolv -lm -latomic -Wl,--end-group
+	$(TOOL)-objcopy --only-keep-debug $@.tmp $@.debug
+	$(if $(STRIP),$(TOOL)-strip $@.tmp)
+	mv $@.tmp $@
 
 $(STATIC)/licenses/NOTICE: mk/static-notice $(STATIC_LIBS)/versions LICENSE
 	rm -rf $(@D)
