@@ -240,6 +240,7 @@ on_ident(enum call_status status, const char *error, const uint8_t *body,
 /*
  * Returns true if another live member has this node ID at its address in the
  * Raft configuration.  There is one call per ID, and that member must get it.
+ * It also keeps its place, or the leader would switch addresses without end.
  */
 static bool
 is_shadowed(const struct server *srv, const struct member *m)
@@ -265,7 +266,7 @@ membership_ask(struct server *srv, const struct member *m, uint64_t again_ms)
 	if (i->call != NULL ||
 	    (i->asked_ms != 0 && now - i->asked_ms < again_ms))
 		return;
-	if (srv->conf.acl.enabled && is_shadowed(srv, m))
+	if (is_shadowed(srv, m))
 		return;
 	i->asked_ms = now;
 	membership_rpc(m, i->asked_at, sizeof(i->asked_at));
@@ -534,7 +535,7 @@ look_at_member(struct server *srv, struct replica_server *s, size_t n,
 	if (srv->conf.acl.enabled && !membership_verified(srv, m) &&
 	    !ident_confirms(id, m))
 		return;
-	if (is_too_old(srv, m, id))
+	if (is_shadowed(srv, m) || is_too_old(srv, m, id))
 		return;
 	for (i = 0; i < n; i++)
 		if (strcmp(s[i].node_id, membership_tag(m, "id")) == 0)

@@ -160,12 +160,16 @@ has_raft_address(const struct server *srv, const struct member *m)
 /*
  * Any member can claim a server's node ID.  With ACLs, the one at the address
  * in the Raft configuration wins, because calls to it reach the real server.
+ * Without ACLs, that decides only between a live server and its live clone.
  */
 static bool
 is_preferred(const struct server *srv, const struct member *m,
     const struct member *other)
 {
-	if (srv->conf.acl.enabled &&
+	bool both_alive = m->status == MEMBER_ALIVE &&
+	    other->status == MEMBER_ALIVE;
+
+	if ((srv->conf.acl.enabled || both_alive) &&
 	    has_raft_address(srv, m) != has_raft_address(srv, other))
 		return has_raft_address(srv, m);
 	return m->status == MEMBER_ALIVE;
