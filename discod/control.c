@@ -184,6 +184,7 @@ control_start(struct parent *p, int argc, char **args)
 void
 control_configure(struct parent *p)
 {
+	p->cfg.gossip.rebuilds = p->control->backup != NULL;
 	if (p->control->backup != NULL)
 		str_set(&p->cfg.restore, p->control->backup);
 }
@@ -245,8 +246,8 @@ examine(struct parent *p, int fd, const struct control_request *q,
 		error = membership_check(&identity, q, &state);
 	if (c->backup_ignored && !str_empty(q->backup))
 		str_set(&error, "other servers of this cluster are running, so "
-		    "this server has joined them and ignored the backup; to "
-		    "replace their data, run \"discoctl snapshot restore\"");
+		    "this server has joined them and ignored the backup; if "
+		    "it must not be one of them, run \"discoctl leave\" here");
 	c->backup_ignored = false;
 	*restart = state != MEMBERSHIP_REACHED || !p->cfg.secured;
 	if (error == NULL && !*restart && q->action != CONTROL_RENAME)

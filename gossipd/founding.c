@@ -82,6 +82,29 @@ founding_obstacle(struct gossipd *g, bool final)
 	return why;
 }
 
+bool
+founding_is_rival(const struct pool *p, const struct swim_said *a)
+{
+	return p->g->conf.rebuilds && founding_is_restore(p->g) &&
+	    (a->state == SWIM_ALIVE || a->state == SWIM_SUSPECT) &&
+	    !gaddr_same(&a->addr, &p->rules.addr) &&
+	    consul_valid_server(a->meta) && tag_has(a->meta, TAG_DISCO) &&
+	    !tag_has(a->meta, TAG_STANDBY) && tag_is(a->meta, "dc", p->rules.dc);
+}
+
+char *
+founding_rival_error(const struct swim_said *a)
+{
+	char	*text, ip[ADDR_TEXT_MAX];
+
+	xasprintf(&text, "refusing to restore the backup: the server %.*s at %s "
+	    "is running; to rehearse a restore, use a host without join "
+	    "addresses (see docs/guides/recovery.md); for a real recovery, no "
+	    "earlier server may run", (int)a->name.n, (const char *)a->name.p,
+	    gaddr_ip_text(&a->addr, ip));
+	return text;
+}
+
 void
 founding_note_key(struct pool *p, const struct sockaddr_storage *peer,
     bool incoming)

@@ -28,6 +28,15 @@ const char *founding_other_server(struct gossipd *);
  */
 char *founding_obstacle(struct gossipd *, bool final);
 
+/*
+ * Returns true if this server rebuilds a lost cluster, and the member is said to
+ * be a running server of its datacenter.  If the member confirms that, this
+ * server must not announce itself, because the leader would give it a vote.
+ */
+bool founding_is_rival(const struct pool *, const struct swim_said *);
+/* Returns the error message about such a member.  The caller frees it. */
+char *founding_rival_error(const struct swim_said *);
+
 /* Records a stream that was encrypted with a key that this node lacks. */
 void founding_note_key(struct pool *, const struct sockaddr_storage *peer,
     bool incoming);

@@ -329,6 +329,8 @@ void join_peer_gone(struct gossipd *, enum proc);
 /* gossipd_retry.c */
 void retry_start(struct gossipd *);
 void retry_stop(struct gossipd *);
+/* Has discod end the start with this message.  Only the first call counts. */
+void retry_refuse(struct gossipd *, const char *why);
 /* A server failed or left: a node that has too few now looks for others. */
 void retry_server_gone(struct pool *);
 /* Somebody at that address knows this node, which knows nobody: joins him. */

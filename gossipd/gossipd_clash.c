@@ -22,6 +22,7 @@
 #include "common/base/log.h"
 #include "common/snapshot/raft_dir.h"
 #include "common/base/util.h"
+#include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 
 bool
@@ -116,6 +117,7 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 	struct rbuf		 r;
 	char			*why = NULL;
 	size_t			 i;
+	bool			 rival;
 
 	memset(&p->seen, 0, sizeof(p->seen));
 	rb_init(&r, m + 1, n - 1);
@@ -125,11 +127,17 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 			continue;
 		p->seen.itself = h.nodes == 1 && is_this_node(p, &a);
 		pool_note_features(p, a.meta);
-		if (consul_server_clash(&p->rules, &a) == NULL)
+		rival = founding_is_rival(p, &a);
+		if (!rival && consul_server_clash(&p->rules, &a) == NULL)
 			continue;
 		if (h.nodes != 1 && !gaddr_same_ip(&a.addr, &from)) {
 			note_heard(&p->seen, &a.addr);
 			continue;
+		}
+		if (rival) {
+			why = founding_rival_error(&a);
+			retry_refuse(p->g, why);
+			break;
 		}
 		if (p->rules.newcomer) {
 			p->g->consul_seen = true;

@@ -83,6 +83,14 @@ refuse(struct pool *p, const char *text)
 	child_refuse(p->g->child, "%s", text);
 }
 
+void
+retry_refuse(struct gossipd *g, const char *why)
+{
+	if (!g->refused)
+		refuse(&g->lan, why);
+	g->refused = true;
+}
+
 /* Returns true if this server would create a second cluster, and has refused. */
 static bool
 refuse_founding(struct gossipd *g, bool final)
@@ -90,8 +98,7 @@ refuse_founding(struct gossipd *g, bool final)
 	char	*why;
 
 	if (!g->refused && (why = founding_obstacle(g, final)) != NULL) {
-		g->refused = true;
-		refuse(&g->lan, why);
+		retry_refuse(g, why);
 		free(why);
 	}
 	return g->refused;
@@ -137,6 +144,8 @@ refuse_clash(struct pool *p, unsigned others)
 {
 	char	*text;
 
+	if (p->g->refused)
+		return true;
 	p->reached |= others > 0;
 	if (p->clash[0] == '\0' || p->reached || p->g->has_log ||
 	    child_setup(p->g->child)->restarts > 0)

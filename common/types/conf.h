@@ -101,6 +101,8 @@ SCHEMA_DECLARE(conf_pool, CONF_POOL)
 	F(T, STRS, , fallback_join, "fallback_join", 0, NULL)		\
 	/* This server has created the keys of a cluster to come. */	\
 	F(T, BOOL, , new_keys, "new_keys", 0, NULL)			\
+	/* "cluster create -restore" waits for this server's log. */	\
+	F(T, BOOL, , rebuilds, "rebuilds", 0, NULL)			\
 	F(T, DUR, , retry_interval, "retry_interval", 0, NULL)		\
 	F(T, UINT, , retry_max, "retry_max", 0, NULL)			\
 	F(T, BOOL, , rejoin_after_leave, "rejoin_after_leave", 0, NULL)	\
