@@ -34,6 +34,15 @@ groups:
             The cluster still has a leader, but tolerates fewer failures. Run
             "discoctl members" to find the server.
 
+      - alert: DiscoServersDiffer
+        expr: max by (job) (consul_condition{kind="servers-differ"}) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }}: the servers hold different data"
+          description: >-
+            The result of a read depends on the server. Run "discoctl doctor" to
+            see the groups, and follow docs/guides/recovery.md.
+
       - alert: DiscoNodeFailed
         expr: quantile by (job) (0.5, consul_serf_lan_failed - consul_serf_lan_failed_servers) > 0
         for: 1m

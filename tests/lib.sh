@@ -230,6 +230,11 @@ finish() {
 	    "$T"/*/log/discod.log 2>/dev/null | grep .; then
 		fail "no daemon has crashed while it stopped"
 	fi
+	# A test that makes the servers differ on purpose sets SERVERS_DIFFER.
+	if [ -z "${SERVERS_DIFFER:-}" ] &&
+	    grep -saF 'compare: the hashes do not match' "$T"/*/log/catalogd*.log | grep .; then
+		fail "no comparison has found different data"
+	fi
 	if [ "$FAILED" -ne 0 ] && [ "${LOGLINES:-}" != 0 ]; then
 		for f in "$T"/*/log/*.log "$T"/*/consul.log "$T"/*/serf.log; do
 			[ -s "$f" ] && { echo "# --- ${f#"$T"/}"; tail -n "${LOGLINES:-15}" "$f" | cut -c1-300 | sed 's/^/#   /'; }
@@ -473,6 +478,12 @@ one_leader() { # NODES...: all name the same, which is one of them
 		[ "${first:=$l}" = "$l" ] || { echo "$n: $l, others $first"; return 1; }
 	done
 	case " $* " in *" $first "*) ;; *) echo "leader is $first"; return 1 ;; esac
+}
+# same_data SERVER...: has the leader compared that many, and is no further round due?
+same_data() {
+	local l
+	l=$(leader_of "$1") && says "compare: $# servers hold the same data" \
+	    awk '/ compare: / { last = $0 } END { print last }' "$T/$l/log/catalogd.log"
 }
 new_leader() { # OLD VIEWERS...: does each of them name another that leads?
 	local old=$1 v

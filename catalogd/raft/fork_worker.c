@@ -26,6 +26,8 @@ struct worker {
 	void		*arg;
 };
 
+static unsigned	watched;
+
 static void
 close_from_to(int from, int to)
 {
@@ -124,6 +126,7 @@ worker_watch(struct ev *ev, pid_t pid, worker_fn *fn, void *arg)
 {
 	struct worker	*w = xcalloc(1, sizeof(*w));
 
+	watched++;
 	w->pid = pid;
 	w->fn = fn;
 	w->arg = arg;
@@ -140,4 +143,11 @@ worker_forget(struct worker *w)
 		return;
 	ev_timer_free(w->timer);
 	free(w);
+	watched--;
+}
+
+unsigned
+worker_count(void)
+{
+	return watched;
 }

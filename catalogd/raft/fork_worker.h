@@ -25,5 +25,7 @@ typedef void worker_fn(int status, void *arg);
 struct worker *worker_watch(struct ev *, pid_t, worker_fn *, void *arg);
 /* Frees the handle at shutdown.  The process continues.  NULL is allowed. */
 void worker_forget(struct worker *);
+/* Returns the number of processes that are being watched. */
+unsigned worker_count(void);
 
 #endif

@@ -12,6 +12,7 @@
 #include "catalogd/server/acl/leader.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/cluster/health_poll.h"
 #include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/cluster/reconcile.h"
@@ -71,6 +72,7 @@ struct server_life {
 	const struct replica_state *begin;	/* until started, or NULL */
 	struct ev_timer		*tidy;		/* frees deleted keys */
 	struct lost_writes	*lost_writes;	/* NULL without a directory */
+	struct snap_files	*differing;	/* NULL until servers differ */
 	void			(*left)(void *);
 	void			*left_arg;
 	struct ev_timer		*left_timer;
@@ -109,6 +111,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	subscriptions_watch(srv, &ch);
 	store_apply(srv->store, index, entry, len, &a, &ch);
 	level_applied(srv, entry, len);
+	compare_applied(srv, entry, len);
 	index_time_applied(srv, index);
 	subscriptions_applied(srv, index);
 	for (i = 0; i < ch.n; i++) {
@@ -274,6 +277,18 @@ on_peer_version(const char *node_id, void *arg)
 	return peer_version(arg, node_id);
 }
 
+static void
+on_servers_differ(struct server *srv)
+{
+	if (srv->life->differing == NULL)
+		srv->life->differing = snap_files_new(srv, "servers-differ");
+	snap_files_save_first(srv->life->differing);
+}
+
+static const struct compare_ops compare_ops = {
+	.restoring = snapshot_restoring, .save = on_servers_differ
+};
+
 /* ---- life ---- */
 
 struct server *
@@ -308,6 +323,7 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	results_init(srv);
 	room_init(srv);
 	membership_init(srv);
+	compare_init(srv, &compare_ops);
 	srv->health_poll = health_poll_new(srv);
 	snapshot_init(srv);
 	told_init(srv);
@@ -450,6 +466,7 @@ server_report(const struct server *srv, struct loop_report *report)
 	listener_report(srv, report);
 	snapshot_report(srv, report);
 	autopilot_report(srv);
+	compare_report(srv);
 }
 
 bool
@@ -499,6 +516,8 @@ server_free(struct server *srv)
 	dispatch_free(srv);
 	watch_free(srv);
 	claims_free(srv);
+	snap_files_free(srv->life->differing);
+	compare_free(srv);
 	membership_free(srv);
 	health_poll_free(srv->health_poll);
 	leader_free(srv);

@@ -47,6 +47,24 @@ static const enum record kept[] = {
 	REC_CA_ROOT, REC_CA_STATE, REC_CA_CONFIG, REC_FEDERATION, REC_METADATA
 };
 
+/* The consumer of the records during snap_each_piece(), and otherwise empty. */
+static struct {
+	snap_piece_fn	*fn;
+	void		*arg;
+} consumer;
+
+static void
+put_record(struct wbuf *w, enum record type, struct schema *schema,
+    const void *row)
+{
+	wb_u8(w, (uint8_t)type);
+	schema_encode(schema, row, w);
+	if (consumer.fn != NULL) {
+		consumer.fn(w->p, w->len, consumer.arg);
+		wb_reset(w);
+	}
+}
+
 /* ---- the catalog ---- */
 
 static void
@@ -68,8 +86,7 @@ put_register(struct wbuf *w, const struct node_row *n,
 	r.check = check;
 	r.create_index = n->n.create_index;
 	r.modify_index = n->n.modify_index;
-	wb_u8(w, REC_REGISTER);
-	schema_encode(&register_request_schema, &r, w);
+	put_record(w, REC_REGISTER, &register_request_schema, &r);
 }
 
 static void
@@ -102,14 +119,6 @@ put_coordinates(struct wbuf *w, const struct node_row *n)
 }
 
 /* ---- the rest ---- */
-
-static void
-put_record(struct wbuf *w, enum record type, struct schema *schema,
-    const void *row)
-{
-	wb_u8(w, (uint8_t)type);
-	schema_encode(schema, row, w);
-}
 
 struct acl_out {
 	struct wbuf	*w;
@@ -334,6 +343,24 @@ autopilot_dump(const struct store *s, struct wbuf *w)
 	if (s->autopilot_set)
 		put_record(w, REC_AUTOPILOT, &autopilot_config_schema,
 		    &s->autopilot);
+}
+
+void
+snap_each_piece(const struct store *s, snap_piece_fn *fn, void *arg)
+{
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	consumer.fn = fn;
+	consumer.arg = arg;
+	for (size_t i = 0; i < store_ntables; i++)
+		if (store_tables[i].dump != indexes_dump &&
+		    store_tables[i].dump != key_history_dump)
+			store_tables[i].dump(s, &w);
+	put_unknown(&w, &s->trailing);
+	fn(w.p, w.len, arg);
+	consumer.fn = NULL;
+	wb_free(&w);
 }
 
 void

@@ -110,6 +110,13 @@ void key_history_dump(const struct store *, struct wbuf *);
 bool key_history_restore(struct store *, const char *rest, uint64_t index);
 void key_history_restored(struct store *);
 
+/*
+ * Passes the records that store_digest() covers to fn, a few whole ones at a
+ * time, so that a large store needs no large buffer.
+ */
+typedef void snap_piece_fn(const uint8_t *, size_t, void *arg);
+void snap_each_piece(const struct store *, snap_piece_fn *, void *arg);
+
 /* Keeps a record that means nothing here, to be written back. */
 void store_keep(struct kept_list *, uint8_t type, const uint8_t *, size_t);
 

@@ -28,6 +28,7 @@
 #define PAGE_CONSUL	"docs/reference/compatibility.md"
 #define PAGE_CONTAINERS	"docs/guides/services.md#register-containers"
 #define PAGE_DATACENTERS "docs/guides/datacenters.md"
+#define PAGE_DIFFER	"docs/guides/recovery.md#if-the-servers-differ"
 #define PAGE_DNS	"docs/guides/dns.md"
 #define PAGE_EXTERNAL	"docs/guides/services.md#check-an-external-service"
 #define PAGE_FEATURE_LOSS \

@@ -23,6 +23,8 @@ has_recovered() { # SERVERS CLIENTS STAMP
 	    recovery_api "$n" operator/autopilot/health || return 1
 	like "(\"$1${2:+ $2}\" / \" \") - map(select(.CheckID == \"serfHealth\").Node) == []" \
 	    recovery_api "$n" health/state/passing || return 1
+	# shellcheck disable=SC2086
+	[ "$(wc -w <<<"$1")" -eq 1 ] || same_data $1 || return 1
 	# The report of any node includes the servers.  A test machine's disk can really stall.
 	for n in ${2:-$n}; do
 		like 'all(.Conditions[]; .Severity != "critical" or .Kind == "disk-stalled")' findings "$n" ||

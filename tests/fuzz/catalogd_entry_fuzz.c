@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/store/store.h"
+#include "catalogd/store/store_digest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -51,6 +52,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	struct store *a, *b, *c;
 	struct wbuf da, db, dc;
+	struct store_digest ha, hc;
 	const char *why;
 
 	a = feed(p, n);
@@ -68,10 +70,15 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	dump(c, &dc);
 	if (da.len != dc.len || memcmp(da.p, dc.p, da.len) != 0)
 		abort();
+	ha = store_digest(a, 1);
+	hc = store_digest(c, 1);
+	if (memcmp(&ha, &hc, sizeof(ha)) != 0)
+		abort();
 	store_free(c);
 	/* And as a snapshot itself: anything but a crash. */
 	c = store_new();
-	(void)store_restore(c, 1, p, n, &why);
+	if (store_restore(c, 1, p, n, &why) == 0)
+		(void)store_digest(c, 1);
 	wb_free(&da);
 	wb_free(&db);
 	wb_free(&dc);

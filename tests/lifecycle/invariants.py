@@ -27,7 +27,7 @@ def check(cluster):
     if cluster.version >= (0, 5):
         features.use(cluster)
         wait_for(features.are_kept, features.expire)
-    wait_for(writes_are_kept, access_is_unchanged, dns_is_right)
+    wait_for(writes_are_kept, access_is_unchanged, dns_is_right, servers_are_compared)
     # This comes last, because a reload could repair what the other invariants look for.
     mark = str(next(_marks))
     for host in cluster.hosts:
@@ -69,6 +69,19 @@ def writes_are_kept(cluster):
                if base64.b64decode(entry["Value"]).decode() == entry["Key"]}
         require(want <= got, "%s lacks %d of %d acknowledged writes, such as %s" % (
             server, len(want - got), len(want), sorted(want - got)[:5]))
+
+
+def servers_are_compared(cluster):
+    """The leader has found equal hashes, and no further round is due."""
+    if len(cluster.servers) < 2 or any(s.package is cluster.old_package for s in cluster.servers):
+        return
+    status, address = cluster.admin().http("GET", "/v1/status/leader")
+    leaders = [s for s in cluster.servers if status == 200 and json.loads(address) == s.address + ":8300"]
+    require(leaders, "there is no leader")
+    with open(leaders[0].dir + "/log/catalogd.log", errors="replace") as log:
+        last = "".join([line for line in log if " compare: " in line][-1:])
+    require("%d servers hold the same data" % len(cluster.servers) in last,
+            "%s has last logged: %s" % (leaders[0], last))
 
 
 def access_is_unchanged(cluster):

@@ -25,6 +25,7 @@
 #include <strings.h>
 
 #include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/cluster/dismiss.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/cluster/suffrage.h"
@@ -303,6 +304,7 @@ status_disco_server_read(struct server *srv, const void *req,
 	a.address = addr;
 	a.version = version;
 	a.leaving = srv->leaving;
+	compare_publish(srv, &a);
 	a.read_replica = srv->agent.read_replica;
 	a.downgraded = replica_downgraded(srv->replica);
 	a.unwritable = !replica_can_store(srv->replica);
@@ -887,6 +889,7 @@ leader_round(struct server *srv)
 	idents_prune(srv);
 	n = replica_servers(srv->replica, s, REPLICA_SERVERS_MAX);
 	autopilot(srv, s, n);
+	compare_review(srv);
 }
 
 /* ---- rounds ---- */

@@ -28,6 +28,10 @@
 	F(T, UINT, , downgraded, "Downgraded", S_OPT, NULL)		\
 	/* !replica_can_store(), since 0.7 */				\
 	F(T, BOOL, , unwritable, "Unwritable", S_OPT, NULL)		\
+	/* compare_publish(), since 0.10 */				\
+	F(T, BOOL, , compares, "Compares", S_OPT, NULL)			\
+	F(T, UINT, , round, "Round", S_OPT, NULL)			\
+	F(T, BYTES, , digest, "Digest", S_OPT, NULL)			\
 	/* The index of the applied membership, since 0.9 */		\
 	F(T, UINT, , conf_index, "ConfIndex", S_OPT, NULL)
 SCHEMA_DECLARE(disco_server, DISCO_SERVER)
@@ -55,6 +59,7 @@ struct health {
 };
 
 struct membership {
+	struct compare		*compare;	/* compare.c */
 	struct ev_timer		*timer;
 	LIST_HEAD(, ident)	 idents;
 	struct health		 health[REPLICA_SERVERS_MAX];

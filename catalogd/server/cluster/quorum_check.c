@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/members.h"
@@ -52,9 +53,10 @@ quorum_health(const struct server *srv)
 {
 	struct replica_server	s[REPLICA_SERVERS_MAX];
 	size_t			i, n = replica_servers(srv->replica, s, NELEM(s));
-	struct quorum_health	q = { .healthy = !autopilot_consul_remains(srv) };
+	struct quorum_health	q = { 0 };
 	int			healthy = 0;
 
+	q.healthy = !autopilot_consul_remains(srv) && !compare_differs(srv);
 	for (i = 0; i < n; i++) {
 		q.voters += s[i].voter;
 		if (is_healthy(srv, &s[i]))

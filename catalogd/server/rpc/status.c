@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
@@ -218,7 +219,8 @@ health_report_init(struct health_report *p, struct server *srv)
 
 	n = replica_servers(srv->replica, s, NELEM(p->servers));
 	memset(a, 0, sizeof(*a));
-	a->healthy = n > 0 && !autopilot_consul_remains(srv);
+	a->healthy = n > 0 && !autopilot_consul_remains(srv) &&
+	    !compare_differs(srv);
 	for (i = 0; i < n; i++) {
 		healthy_server(srv, &s[i], VEC_ADD(&a->servers), p->addr[i],
 		    sizeof(p->addr[i]));

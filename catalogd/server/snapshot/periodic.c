@@ -41,6 +41,7 @@
 #define REPORT_MAX	1024		/* less than a pipe holds */
 #define GRACE_S		60		/* for writing and verifying */
 #define RETRY_MS	10000		/* of snap_files_save_once() */
+#define SINGLE_MS	600000		/* snap_files_save_first() retries then */
 #define SOON_MS		5000		/* the shortest wait for a backup */
 #define SETTLE_MS	20000		/* see first_delay_ms() */
 #define LEADER_WAIT_MS	60000		/* until a missing leader is reported */
@@ -50,6 +51,7 @@ struct snap_files {
 	struct server		*server;
 	char			*dir, *shown;
 	uint64_t		 interval_ms, retain;
+	bool			 single;	/* a success ends the schedule */
 	struct ev_timer		*timer;		/* for the next backup */
 	struct worker		*worker;	/* NULL between backups */
 	int			 report_fd;	/* the worker's pipe */
@@ -330,6 +332,8 @@ on_ended(int status, void *arg)
 	}
 	if (status == 0) {
 		log_info("snapshot: %.*s", (int)n, report);
+		if (f->single)
+			f->interval_ms = 0;
 		condition_clear(CONDITION_BACKUP_FAILED, NULL);
 		f->saved_s = ev_wall_ns() / NS_PER_S;
 		if (f->done != NULL) {
@@ -429,6 +433,17 @@ snap_files_save_once(struct snap_files *f, void (*done)(struct server *))
 	f->done = done;
 	snap_files_configure(f, (int64_t)RETRY_MS * NS_PER_MS, UINT64_MAX);
 	ev_timer_set(f->timer, 0);
+}
+
+void
+snap_files_save_first(struct snap_files *f)
+{
+	if (f->interval_ms != 0 || newest_time(f->dir, INT64_MAX, NULL) != 0)
+		return;
+	f->single = true;
+	snap_files_configure(f, (int64_t)SINGLE_MS * NS_PER_MS, UINT64_MAX);
+	ev_timer_stop(f->timer);
+	on_timer(f);
 }
 
 void

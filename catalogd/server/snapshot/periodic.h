@@ -32,6 +32,8 @@ void snap_files_configure(struct snap_files *, int64_t interval_ns,
 void snap_files_save_once(struct snap_files *, void (*done)(struct server *));
 /* Returns the shown path of the newest backup, or NULL.  The caller frees it. */
 char *snap_files_newest(const struct snap_files *);
+/* Writes one backup now, unless the folder has one.  It retries after errors. */
+void snap_files_save_first(struct snap_files *);
 
 /* Sets the polled condition about a backup that is overdue. */
 void snap_files_check_age(const struct snap_files *);

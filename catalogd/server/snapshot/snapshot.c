@@ -18,6 +18,7 @@
 
 #include "catalogd/server/acl/replicate.h"
 #include "catalogd/server/ca/leader.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/call.h"
@@ -141,6 +142,12 @@ snapshot_free(struct server *srv)
 	srv->snapshot = NULL;
 }
 
+bool
+snapshot_restoring(const struct server *srv)
+{
+	return srv->snapshot->job != NULL || srv->snapshot->part.id != 0;
+}
+
 uint64_t
 snapshot_index(const struct server *srv, uint64_t index)
 {
@@ -156,6 +163,7 @@ install(struct server *srv, struct store *store)
 	watch_new_store(srv, store);
 	store_free(srv->store);
 	srv->store = store;
+	compare_invalidate(srv);
 	subscriptions_reset(srv);
 	history_tell(srv);
 	if (!srv->started)
