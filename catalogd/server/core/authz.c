@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/admin_token.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
-#include "common/pki/ticket.h"
 #include "common/privsep/metric.h"
 #include "common/types/errors.h"
 
@@ -335,30 +335,10 @@ tables_changed(void *srv)
 	return store_acl_changed(((struct server *)srv)->store);
 }
 
-/* A token for replication is the last resort, so that root can delete it. */
-static bool
-is_admin(const struct acl_token *t, void *arg)
-{
-	const char **secret = arg;
-	size_t i;
-
-	for (i = 0; i < t->policies.n; i++)
-		if (t->expires.sec == 0 && !t->local &&
-		    strcmp(str_or(t->policies.item[i].id, ""),
-		    ACL_POLICY_MANAGEMENT) == 0)
-			*secret = t->secret;
-	return *secret != t->secret || strncmp(str_or(t->description, ""),
-	    TICKET_REPLICATION_TEXT, strlen(TICKET_REPLICATION_TEXT)) == 0;
-}
-
 static const char *
 admin_secret(void *srv)
 {
-	const char *secret = NULL;
-
-	store_each_acl_manager(((struct server *)srv)->store, is_admin,
-	    &secret);
-	return secret;
+	return admin_token_secret(srv);
 }
 
 void

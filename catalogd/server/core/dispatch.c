@@ -24,6 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/admin_token.h"
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/authz.h"
@@ -128,9 +129,11 @@ call_enter(struct server_call *c, bool here, struct reply *r)
 {
 	struct wbuf w;
 	struct rbuf rb;
+	bool changed = admin_token_lend(c);
 
-	if (c->how->enter == NULL ||
-	    !c->how->enter(c->srv, c->req, here, r))
+	if (c->how->enter != NULL)
+		changed |= c->how->enter(c->srv, c->req, here, r);
+	if (!changed)
 		return r->error == NULL;
 	wb_init(&w, 0);
 	schema_encode(c->schema, c->req, &w);

@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/admin_token.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/members.h"
@@ -266,7 +267,7 @@ add_admin_token(struct server_call *c)
 	if (!c->admin || srv->rights == NULL || !rights_enabled(srv->rights) ||
 	    c->method->right == METHOD_ANYBODY)
 		return true;
-	secret = rights_admin_secret(srv->rights);
+	secret = admin_token_for_call(c);
 	if (str_empty(secret))
 		return c->expired || replica_current(srv->replica);
 	if (strcmp(secret, str_or(c->head.token, "")) == 0)
