@@ -2,7 +2,7 @@
  * doctor: prints the conditions of this node and of the servers.  The daemons
  * find them.  This command adds only those of an agent that does not respond,
  * those that only a program on the host can see, and those that depend on the
- * caller's token (inquiry.h and refusals.h).
+ * caller's token (failing.h, inquiry.h and refusals.h).
  */
 #include <errno.h>
 #include <pwd.h>
@@ -18,6 +18,7 @@
 #include "common/privsep/failed_start.h"
 #include "discoctl/doctor/agent_log.h"
 #include "discoctl/doctor/cmd.h"
+#include "discoctl/doctor/failing.h"
 #include "discoctl/doctor/inquiry.h"
 #include "discoctl/doctor/listeners.h"
 #include "discoctl/doctor/lookups.h"
@@ -183,6 +184,7 @@ add_own_findings(struct ctl *c, struct condition_report *r)
 	refusals_report(c, r);
 	inquire_intentions(c, r);
 	inquire_primaries(c, self.json, r);
+	failing_report(c, self.json, r);
 	condition_report_sort(r);
 	answer_free(&self);
 	return true;

@@ -1,10 +1,11 @@
 /*
- * One query to the agent's DNS port.  Only the response code counts.
+ * One query to the agent's DNS port.
  */
 #ifndef DISCOCTL_LIB_DNS_QUERY_H
 #define DISCOCTL_LIB_DNS_QUERY_H
 
 #include "common/codec/json.h"
+#include "common/schema/schema.h"
 
 /* The results of a query that are not an RCODE. */
 enum { WHY_DNS_EMPTY = -3, WHY_DNS_UNASKED, WHY_DNS_SILENT };
@@ -16,6 +17,9 @@ const char *dns_query_address(const struct json *self);
  * takes a few seconds at most.
  */
 int dns_query(const char *server, const char *name);
+/* The same for ns_t_a or ns_t_aaaa.  It adds the answer's addresses, if any. */
+int dns_query_addresses(const char *server, const char *name, int type,
+    struct strs *);
 /* Returns the DNS_RESULT_* for what that has returned, or NULL. */
 const char *dns_query_result(int code);
 

@@ -16,6 +16,7 @@
 #include "discoctl/lib/host_check.h"
 
 #define TEST_NAME	"c0000201.addr"		/* 192.0.2.1 */
+#define SAMPLES_MAX	64	/* An answer can be a random subset. */
 /* The files that docs/guides/dns.md creates, and their usual names. */
 static const char *const resolver_files[] = {
 	"/etc/systemd/resolved.conf.d/*disco*",
@@ -76,19 +77,29 @@ host_dns_fault(const struct json *self)
 	return fault;
 }
 
-/* Looks up a name as a program does, and returns as getaddrinfo(). */
+/*
+ * Looks up a name as a program does, and returns as getaddrinfo().  It adds the
+ * addresses to out, unless that is NULL.
+ */
 static int
-resolve(const char *name, int family)
+resolve(const char *name, int family, struct strs *out)
 {
-	const struct addrinfo	 hints = { .ai_family = family };
+	const struct addrinfo	 hints = { .ai_family = family,
+				    .ai_socktype = SOCK_STREAM };
 	struct addrinfo		*found;
+	char			 ip[ADDR_TEXT_MAX];
 	int			 error;
 
 	/* By default, each name server that is down takes ten seconds. */
 	(void)setenv("RES_OPTIONS", "timeout:3 attempts:1", 0);
-	if ((error = getaddrinfo(name, NULL, &hints, &found)) == 0)
-		freeaddrinfo(found);
-	return error;
+	if ((error = getaddrinfo(name, NULL, &hints, &found)) != 0)
+		return error;
+	for (struct addrinfo *a = found; a != NULL; a = a->ai_next)
+		if (out != NULL && getnameinfo(a->ai_addr, a->ai_addrlen, ip,
+		    sizeof(ip), NULL, 0, NI_NUMERICHOST) == 0)
+			strs_add(out, ip);
+	freeaddrinfo(found);
+	return 0;
 }
 
 char *
@@ -97,7 +108,7 @@ host_resolver_fault(const struct json *self)
 	char	*name = test_name(self), *fault = NULL;
 	int	 error;
 
-	if (name != NULL && (error = resolve(name, AF_INET)) != 0)
+	if (name != NULL && (error = resolve(name, AF_INET, NULL)) != 0)
 		xasprintf(&fault, "A lookup of the test name %s failed with: "
 		    "%s.", name, gai_strerror(error));
 	free(name);
@@ -111,11 +122,50 @@ host_lookup_fault(const struct json *self, const char *name)
 	char		*fault = NULL;
 	int		 error;
 
-	if (server != NULL && (error = resolve(name, AF_UNSPEC)) != 0 &&
+	if (server != NULL && (error = resolve(name, AF_UNSPEC, NULL)) != 0 &&
 	    dns_query(server, name) == ns_r_noerror)
 		xasprintf(&fault, "The agent has an answer for %s, but a "
 		    "lookup through the host's resolver failed with: %s.", name,
 		    gai_strerror(error));
+	return fault;
+}
+
+/* Returns true if the agent responds, but never with this address. */
+static bool
+agent_lacks(const char *server, const char *name, const char *ip,
+    struct strs *known)
+{
+	int code = ns_r_noerror;
+
+	for (int i = 0; i < SAMPLES_MAX && code == ns_r_noerror &&
+	    !strs_has(known, ip); i++)
+		code = dns_query_addresses(server, name,
+		    strchr(ip, ':') != NULL ? ns_t_aaaa : ns_t_a, known);
+	return !strs_has(known, ip) && (code == ns_r_noerror ||
+	    code == ns_r_nxdomain || code == WHY_DNS_EMPTY);
+}
+
+char *
+host_address_fault(const struct json *self, const char *name,
+    struct strs *known)
+{
+	const char	*server = dns_query_address(self);
+	struct strs	 found = { 0 };
+	char		*plain = xstrdup(name), *dot, *fault = NULL;
+
+	/* A name with a final dot matches no line of /etc/hosts. */
+	if ((dot = strrchr(plain, '.')) != NULL && dot[1] == '\0')
+		*dot = '\0';
+	if (server != NULL)
+		(void)resolve(plain, AF_UNSPEC, &found);
+	for (size_t i = 0; fault == NULL && i < found.n; i++)
+		if (agent_lacks(server, name, found.item[i], known))
+			xasprintf(&fault, "The host's resolver returns %s for "
+			    "%s, and the agent does not. Look for that name in "
+			    "/etc/hosts, or flush the resolver's cache.",
+			    found.item[i], plain);
+	strs_clear(&found);
+	free(plain);
 	return fault;
 }
 

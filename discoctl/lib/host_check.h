@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 #include "common/codec/json.h"
+#include "common/schema/schema.h"
 
 /*
  * Returns true if this host has the agent's address.  An agent in a container or
@@ -34,5 +35,12 @@ bool host_resolver_is_local(void);
  * the host's resolver finds no address.  Otherwise it returns NULL.
  */
 char *host_lookup_fault(const struct json *self, const char *name);
+/*
+ * Returns sentences, which the caller frees, if the host's resolver gives an
+ * address that is neither in `known` nor in the agent's answers.  Otherwise it
+ * returns NULL.  It adds those answers to `known`.
+ */
+char *host_address_fault(const struct json *self, const char *name,
+    struct strs *known);
 
 #endif

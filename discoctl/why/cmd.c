@@ -475,20 +475,48 @@ try_lookup(const struct asking *a, struct why *w)
 	free(name);
 }
 
+/* A line in /etc/hosts applies even if the resolver does not use disco. */
+static void
+compare_addresses(const struct asking *a, struct why *w)
+{
+	struct strs	 known = { 0 };
+	char		*name = full_name(a), *verdict = w->verdict, *fault;
+
+	for (size_t i = 0; i < w->n; i++)
+		if (w->item[i].answered) {
+			strs_add(&known, w->item[i].address);
+			*strrchr(known.item[known.n - 1], ':') = '\0';
+		}
+	if (name != NULL && (fault = host_address_fault(a->ans[SELF].json, name,
+	    &known)) != NULL) {
+		xasprintf(&w->verdict, "%s; programs on this host get another "
+		    "address", verdict);
+		free(verdict);
+		why_lead(w, fault);
+		free(fault);
+	}
+	strs_clear(&known);
+	free(name);
+}
+
 static void
 try_dns(const struct asking *a, struct why *w)
 {
 	const struct json	*self = a->ans[SELF].json;
 	char			*fault = host_dns_fault(self);
 
-	if (fault != NULL)
+	if (fault != NULL) {
 		why_lead(w, fault);
-	else if ((fault = host_resolver_fault(self)) != NULL)
+		free(fault);
+		return;
+	}
+	if ((fault = host_resolver_fault(self)) != NULL)
 		strs_add(&w->hints, "Programs on this host must query the "
 		    "agent directly, because the host's resolver does not use "
 		    "disco; see docs/guides/dns.md.");
 	else
 		try_lookup(a, w);
+	compare_addresses(a, w);
 	free(fault);
 }
 
@@ -512,12 +540,19 @@ try_instances(struct asking *a, struct why *w)
 	strs_clear(&failures);
 }
 
-/* Adds what keeps programs on this host from using a name that resolves. */
+/* Adds what keeps programs on this host from using the agent's answer. */
 static void
 try_from_here(struct asking *a, struct why *w)
 {
-	if (w->status != WHY_ANSWERED || a->name.kind == WHY_KEY ||
-	    a->name.kind == WHY_OUTSIDE || !target_is_local(&a->ctl->target))
+	if (a->name.kind == WHY_KEY || a->name.kind == WHY_OUTSIDE ||
+	    !target_is_local(&a->ctl->target))
+		return;
+	/* A query that DNS denies would cause a finding of doctor. */
+	if (w->status == WHY_NOT_ANSWERED && w->n > 0 &&
+	    a->f.dns_may_read != PERMISSION_DENIED &&
+	    host_has_agent(a->ans[SELF].json))
+		compare_addresses(a, w);
+	if (w->status != WHY_ANSWERED)
 		return;
 	try_instances(a, w);
 	if (host_has_agent(a->ans[SELF].json))

@@ -66,8 +66,8 @@ judge_servers(const struct why_facts *f, struct why *w)
 		}
 	wb_init(&b, 0);
 	for (m = first(f->members); m != NULL; m = m->next) {
-		if (strcmp(text_of(json_get(m, "Tags"), "role"), "consul") != 0 ||
-		    number_of(m, "Status") == MEMBER_LEFT)
+		if (!str_equal(text_of(json_get(m, "Tags"), "role"),
+		    "consul") || number_of(m, "Status") == MEMBER_LEFT)
 			continue;
 		/* A read replica is no part of a quorum. */
 		if (leaderless &&

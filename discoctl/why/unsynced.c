@@ -27,7 +27,8 @@ static void
 hint_service_token(const struct why_facts *f, struct why *w, const char *id)
 {
 	const char	*name = f->name->name;
-	const int	 len = (int)(strlen(name) - (intention_is_sidecar(name) ?
+	const int	 len = (int)(strlen(name) -
+			    (intention_is_sidecar(name) ?
 			    strlen(SIDECAR_SUFFIX) : 0));
 
 	if (is_of_container(id))
