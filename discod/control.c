@@ -16,6 +16,7 @@
 #include "discod/control.h"
 #include "discod/programs.h"
 #include "discod/provision/membership.h"
+#include "discod/renew.h"
 #include "discod/takeover/standby.h"
 
 /* Tells the next process that it replaces a running agent, and its run_dir. */
@@ -256,6 +257,27 @@ examine(struct parent *p, int fd, const struct control_request *q,
 	return error;
 }
 
+struct confirmation {
+	struct provision		 provision;
+	const struct control_request	*request;
+	int				 fd;
+};
+
+/* It waits for the servers, so it runs in the worker. */
+static void
+confirm_membership(void *arg)
+{
+	const struct confirmation *c = arg;
+	enum membership_state state;
+	char *error = membership_confirm(&c->provision, c->request, &state);
+
+	if (error != NULL)
+		reply_failure(c->fd, error);
+	else
+		reply(c->fd, state == MEMBERSHIP_REACHED ? CONTROL_DONE :
+		    CONTROL_UNCONFIRMED, NULL);
+}
+
 static void
 serve_while_up(struct parent *p, int fd, const struct control_request *q)
 {
@@ -264,6 +286,13 @@ serve_while_up(struct parent *p, int fd, const struct control_request *q)
 
 	if (is_membership(q))
 		error = examine(p, fd, q, &restart);
+	if (error == NULL && restart && q->confirm &&
+	    membership_may_stay(&p->cfg, q)) {
+		/* Without a reply, the command repeats its request. */
+		secure_run_in_worker(p, confirm_membership,
+		    &(struct confirmation){ programs_provision(p), q, fd });
+		return;
+	}
 	if (error == NULL && restart)
 		error = check_configuration(p);
 	p->restart = restart && error == NULL;

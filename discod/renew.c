@@ -48,6 +48,15 @@ errand_aside(struct parent *p)
 	return false;
 }
 
+void
+secure_run_in_worker(struct parent *p, void (*fn)(void *), void *arg)
+{
+	if (is_busy(p) || !errand_aside(p))
+		return;
+	fn(arg);
+	_exit(1);
+}
+
 bool
 secure_renewed(struct parent *p, int status)
 {

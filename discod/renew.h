@@ -29,6 +29,12 @@ void secure_take_roots(struct parent *, const struct errand *);
 void secure_store_servers(struct parent *);
 
 /*
+ * Runs a function in the worker, and does not reload afterwards.  The caller
+ * must try again if the worker was busy.
+ */
+void secure_run_in_worker(struct parent *, void (*)(void *), void *arg);
+
+/*
  * Ends the worker, which shares the agent's locks and would keep the next agent
  * from starting.  Call it before exiting.  It can block for a few seconds.
  */

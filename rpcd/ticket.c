@@ -15,6 +15,9 @@
  * still is.  It sends its claim (common/pki/enrollment.h).  Once it has a
  * certificate it may be told nothing but the order that is in force.
  *
+ * A running member with a new ticket only asks to be confirmed.  It tries all
+ * servers, because one may be older, or cut off as the member itself can be.
+ *
  * Failures: nobody there, another CA, a refusal.  Whoever refuses speaks for
  * all of them, so the next one is asked only where none answered.
  */
@@ -326,6 +329,14 @@ take_order(struct door *d, uint64_t order, struct errand *e)
 	return 0;
 }
 
+/* A server's reason is kept, even if later servers cannot be reached. */
+static int
+take_confirmation(struct door *d, const char *failure, struct errand *e)
+{
+	str_set(&e->error, str_or(failure, NULL));
+	return str_empty(failure) ? 0 : fail(d, failure);
+}
+
 static int
 take_answer(struct door *d, const struct rpc_reader *r, struct errand *e)
 {
@@ -352,7 +363,8 @@ take_answer(struct door *d, const struct rpc_reader *r, struct errand *e)
 	    -1)
 		return fail(d, why);
 	if (str_empty(a.certs.cert)) {
-		rc = take_order(d, a.state.order, e);
+		rc = e->holder != NULL ? take_confirmation(d, a.failure, e) :
+		    take_order(d, a.state.order, e);
 		schema_clear(&ticket_joined_schema, &a);
 		return rc;
 	}
@@ -391,7 +403,7 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 		.secret = { (uint8_t *)(uintptr_t)t->secret,
 		    sizeof(t->secret), true },
 		.node = e->node, .server = e->state.server, .claim = e->claim,
-		.founds = (char *)(uintptr_t)t->founds,
+		.founds = (char *)(uintptr_t)t->founds, .holder = e->holder,
 		/* A server's is the administrator's, not its node's. */
 		.token = e->state.server ? NULL : e->state.agent
 	};
@@ -400,7 +412,8 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 	struct wbuf		 w;
 	int			 rc;
 
-	if (make_key(t->founds[0] != '\0' ? t->founds : d->dc, e->node, e,
+	if (e->holder == NULL &&
+	    make_key(t->founds[0] != '\0' ? t->founds : d->dc, e->node, e,
 	    d->err, d->errlen) == -1)
 		return -1;
 	if (!str_empty(e->held) && !enrollment_prove(e->held, e->csr, &proof))
@@ -446,11 +459,14 @@ try_server(const char *server, const struct ticket *t, struct errand *e,
 	}
 	if (done || d.refused)
 		*busy = false;
-	e->refused = d.refused;
+	if (e->holder == NULL)
+		e->refused = d.refused;
+	else if (d.refused && !err_is_rate_limited(err))
+		e->refused = true;
 	if (d.fd != -1)
 		close(d.fd);
 	free(d.dc);
-	return done || d.refused;
+	return done || (d.refused && e->holder == NULL);
 }
 
 /* Whom to ask: the ticket says it, or what the node has from earlier. */
@@ -516,7 +532,7 @@ on_errand(struct errand *e)
 		try_servers(&t, e, err, sizeof(err));
 		ticket_clear(&t);
 	}
-	if (*err != '\0')
+	if (*err != '\0' && (e->holder == NULL || str_empty(e->error)))
 		str_set(&e->error, err);
 }
 

@@ -22,6 +22,8 @@ enum control_action {
 	/* A service manager can hide a new host name from the agent. */ \
 	F(T, STR, , hostname, "Hostname", 0, NULL)			\
 	F(T, BOOL, , knows_server, "KnowsServer", 0, NULL)		\
+	/* A member asks the leader before it restarts for a ticket. */	\
+	F(T, BOOL, , confirm, "Confirm", 0, NULL)			\
 	F(T, BOOL, , force, "Force", 0, NULL)
 SCHEMA_DECLARE(control_request, CONTROL_REQUEST)
 
@@ -30,7 +32,8 @@ enum control_status {
 	CONTROL_NOTICE,
 	CONTROL_DONE,
 	/* The agent continues when the command closes the connection. */
-	CONTROL_FAILED
+	CONTROL_FAILED,
+	CONTROL_UNCONFIRMED	/* repeat the request without Confirm */
 };
 
 #define CONTROL_REPLY(F, T)						\

@@ -326,6 +326,13 @@ err_is_node_still_alive(const char *error)
 }
 
 bool
+err_is_unconfirmed(const char *error)
+{
+	return caused_by(error, ERR_UNCONFIRMED) ||
+	    caused_by(error, ERR_NO_TICKET);
+}
+
+bool
 err_is_server_ticket(const char *error)
 {
 	return begins(unwrap(error), ERR_TICKET_ROLE "server");

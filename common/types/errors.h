@@ -130,6 +130,8 @@ bool err_is_bad_request(const char *);
 /* Part of the error for a valid ticket whose node has not stopped yet. */
 #define ERR_NODE_STILL_ALIVE	"is still alive"
 /* Followed by "server" or "client": the host has asked for the other role. */
+#define ERR_NO_TICKET		"no such ticket"
+#define ERR_UNCONFIRMED		"this host must enroll again"
 #define ERR_TICKET_ROLE		"the ticket is for a "
 
 bool err_is_query_not_found(const char *);
@@ -145,6 +147,8 @@ bool err_is_node_conflict(const char *);
 /* The ticket will be accepted once the node that it names has failed or left. */
 bool err_is_node_still_alive(const char *);
 bool err_is_server_ticket(const char *);
+/* The leader does not confirm a ticket's holder, or is too old to do so. */
+bool err_is_unconfirmed(const char *);
 /*
  * Finds REASON in "failed inserting TABLE: REASON on node NAME", which is all that
  * a transaction reports.  Returns a pointer into the error, which must not be

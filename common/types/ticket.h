@@ -37,6 +37,13 @@ SCHEMA_DECLARE(ticket_set, TICKET_SET)
 	F(T, STRS, , servers, "Servers", 0, NULL) /* "10.0.0.1:8300" */
 SCHEMA_DECLARE(ticket_list, TICKET_LIST)
 
+/* An enrolled host that asks whether it can stay as it is. */
+#define TICKET_HOLDER(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , address, "Address", 0, NULL) /* as advertised */	\
+	F(T, STR, , token, "Token", S_SECRET, NULL)
+SCHEMA_DECLARE(ticket_holder, TICKET_HOLDER)
+
 /* Ticket.Use: says that a host has come with it. */
 #define TICKET_USE(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
@@ -49,6 +56,9 @@ SCHEMA_DECLARE(ticket_list, TICKET_LIST)
 	F(T, STR, , founds, "NewDatacenter", S_OPT, NULL)		\
 	/* A host that is being renamed shows the token of its old name. */ \
 	F(T, STR, , former_token, "FormerToken", S_OPT|S_SECRET, NULL)	\
+	F(T, PTR, ticket_holder, holder, "Holder", S_OPT, NULL)		\
+	/* It replaces Hash, so that an older leader finds no ticket. */ \
+	F(T, STR, , held, "HeldHash", S_OPT, NULL)			\
 	F(T, STR, , token, "Token", S_SECRET, NULL)
 SCHEMA_DECLARE(ticket_use, TICKET_USE)
 
@@ -90,7 +100,8 @@ SCHEMA_DECLARE(secure_certs, SECURE_CERTS)
  * Ticket.Join.  The caller has one of three credentials: a ticket's secret, the
  * claim of a member that enrolls for the first time, or its current certificate
  * with a proof.  See common/pki/enrollment.h.  A token beside a ticket is that
- * of the name which the host gives up.
+ * of the name which the host gives up.  A request with a holder has no CSR, so
+ * that an older server rejects it, and its response has only the failure.
  */
 #define TICKET_JOIN(F, T)						\
 	F(T, BYTES, , secret, "Secret", S_SECRET, NULL)			\
@@ -101,9 +112,11 @@ SCHEMA_DECLARE(secure_certs, SECURE_CERTS)
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, BOOL, , server, "Server", 0, NULL)				\
 	F(T, STR, , founds, "NewDatacenter", S_OPT, NULL)		\
+	F(T, PTR, ticket_holder, holder, "Holder", S_OPT, NULL)		\
 	F(T, STR, , csr, "CSR", 0, NULL)
 SCHEMA_DECLARE(ticket_join, TICKET_JOIN)
 #define TICKET_JOINED(F, T)						\
+	F(T, STR, , failure, "Failure", S_OPT, NULL)			\
 	F(T, STRUCT, secure_state, state, "State", 0, NULL)		\
 	F(T, STRUCT, secure_certs, certs, "Certs", 0, NULL)
 SCHEMA_DECLARE(ticket_joined, TICKET_JOINED)
@@ -112,6 +125,7 @@ SCHEMA_DECLARE(ticket_joined, TICKET_JOINED)
 #define ERRAND(F, T)							\
 	F(T, STR, , node, "node", 0, NULL)				\
 	F(T, STR, , ticket, "ticket", S_SECRET, NULL) /* the line */	\
+	F(T, PTR, ticket_holder, holder, "holder", S_OPT, NULL)		\
 	F(T, STR, , ahead, "ahead", 0, NULL)	/* a server to follow */ \
 	F(T, STR, , from, "from", 0, NULL)	/* the node's address */ \
 	F(T, STR, , csr, "csr", 0, NULL)				\

@@ -33,8 +33,11 @@ int cmd_token_create(struct ctl *, int, char **);
 int cmd_token_update(struct ctl *, int, char **);
 int cmd_translate_rules(struct ctl *, int, char **);
 
-/* Lets the token with this accessor ID look up.  Returns an exit status. */
-int acl_enable_dns(struct ctl *, const char *id);
+/*
+ * Lets the token with this accessor ID look up, and sets *changed unless it
+ * already could.  Returns an exit status.
+ */
+int acl_enable_dns(struct ctl *, const char *id, bool *changed);
 /*
  * Returns the secret of the service's token, which it creates if necessary.  The
  * caller frees it.  Returns NULL after printing an error.

@@ -9,6 +9,7 @@
 #include "discoctl/acl/acl.h"
 #include "discoctl/acl/cmd.h"
 #include "discoctl/lib/installation.h"
+#include "discoctl/lib/unchanged.h"
 
 #define DNS_POLICY	"dns-lookup"
 #define DNS_RULES	"node_prefix \"\" { policy = \"read\" }\n"	\
@@ -72,7 +73,7 @@ ensure_dns_policy(struct ctl *c)
 
 /* Keeps the token's other grants.  Returns an exit status. */
 static int
-attach_dns_policy(struct ctl *c, const struct json *token)
+attach_dns_policy(struct ctl *c, const struct json *token, bool *changed)
 {
 	struct acl_grants	grants = { 0 };
 	struct acl_body		b;
@@ -80,6 +81,7 @@ attach_dns_policy(struct ctl *c, const struct json *token)
 
 	if (acl_row(json_get(token, "Policies"), "Name", DNS_POLICY) != NULL)
 		return 0;
+	*changed = true;
 	strs_add(&grants.policy_names, DNS_POLICY);
 	acl_body_init(&b, token);
 	acl_grants_put(&b, &grants, ACL_KEEP_ALL);
@@ -91,7 +93,7 @@ attach_dns_policy(struct ctl *c, const struct json *token)
 }
 
 int
-acl_enable_dns(struct ctl *c, const char *given)
+acl_enable_dns(struct ctl *c, const char *given, bool *changed)
 {
 	struct answer	 token = { 0 };
 	char		*id;
@@ -101,7 +103,7 @@ acl_enable_dns(struct ctl *c, const char *given)
 		return 1;
 	if (acl_read(c, &acl_token_kind, id, NULL, "reading the token",
 	    &token) == 0 && ensure_dns_policy(c) == 0)
-		status = attach_dns_policy(c, token.json);
+		status = attach_dns_policy(c, token.json, changed);
 	if (status == 0)
 		printf("DNS is enabled: the token \"%s\" may read all nodes "
 		    "and services.\n", given);
@@ -122,10 +124,14 @@ cmd_acl_enable_dns(struct ctl *c, int argc, char **argv)
 		{ 0 }
 	};
 	int		 status;
+	bool		 changed = false;
 
 	if (!options_only(c, opts, argc, argv, &status))
 		return status;
-	return acl_enable_dns(c, str_or(given, "anonymous"));
+	status = acl_enable_dns(c, str_or(given, "anonymous"), &changed);
+	if (status == 0 && !changed)
+		puts(NOTHING_CHANGED);
+	return status;
 }
 
 /* ---- service-token ---- */

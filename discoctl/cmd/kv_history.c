@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/types/key_history.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/unchanged.h"
 
 #define VALUE_SHOWN	40	/* bytes of a value in the table */
 #define TIME_TEXT	32
@@ -552,6 +553,26 @@ hint_remaining_rule(struct ctl *c, const char *prefix)
 	answer_free(&ans);
 }
 
+static bool
+has_rule(struct ctl *c, const char *prefix, const struct key_retention *limits)
+{
+	struct answer	ans;
+	int64_t		age;
+	bool		found = false;
+
+	if (request_target(c, "GET", "/v1/disco/kv/retention", NULL, NULL,
+	    &ans) == -1)
+		return false;
+	for (const struct json *r = first_row(&ans); r != NULL; r = r->next)
+		found |= strcmp(text_of(r, "Prefix"), prefix) == 0 &&
+		    (uint64_t)number_of(r, "Versions") == limits->versions &&
+		    (uint64_t)number_of(r, "MaxBytes") == limits->max_bytes &&
+		    dur_parse(text_of(r, "MaxAge"), &age) == 0 &&
+		    age == limits->max_age;
+	answer_free(&ans);
+	return found;
+}
+
 /* Sets a rule, or deletes it if limits is NULL.  Returns the exit status. */
 static int
 change_rule(struct ctl *c, const struct opt *own,
@@ -561,10 +582,12 @@ change_rule(struct ctl *c, const struct opt *own,
 	const char		*prefix;
 	char			*path, age[32];
 	int			 rc;
+	bool			 existed;
 
 	if ((prefix = key_argument(c, own, &is_prefix, argc, argv, &rc)) ==
 	    NULL)
 		return rc;
+	existed = limits != NULL && has_rule(c, prefix, limits);
 	path = path_of(c, "retention", "");
 	add_param(&path, "prefix", prefix);
 	if (limits != NULL) {
@@ -583,6 +606,8 @@ change_rule(struct ctl *c, const struct opt *own,
 	else
 		fprintf(stderr, "Error! Nothing was deleted: there is no "
 		    "retention rule for prefix: %s\n", prefix_text(prefix));
+	if (rc == 1 && existed)
+		puts(NOTHING_CHANGED);
 	fflush(stdout);
 	if (limits == NULL)
 		hint_remaining_rule(c, prefix);

@@ -21,6 +21,7 @@
 #include "discoctl/lib/manual_security.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/progress.h"
+#include "discoctl/lib/unchanged.h"
 
 #define WAIT_NS	(120 * NS_PER_S)
 #define POLL_MS	200
@@ -447,15 +448,19 @@ cmd_secure(struct ctl *c, int argc, char **argv)
 		  "Default: 2m.", NULL },
 		{ 0 }
 	};
+	uint64_t		 before;
 	int			 rc = 0;
 
 	if (!options_only(c, opts, argc, argv, &rc))
 		return rc;
 	if (look(&s, "retrieving members") == -1)
 		return 1;
+	before = s.first.order;
 	if (to != NULL)
 		rc = s.known ? go(&s, to) : 1;
 	show(&s);
+	if (to != NULL && rc == 0 && s.first.order == before && !json_wanted(c))
+		puts(NOTHING_CHANGED);
 	conditions_warn_of_split(c);
 	answer_free(&s.members);
 	strs_clear(&s.except);

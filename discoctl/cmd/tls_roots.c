@@ -14,6 +14,7 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/unchanged.h"
 
 #define DAY_LEN		10	/* "2036-12-22" */
 
@@ -149,7 +150,7 @@ cmd_tls_join(struct ctl *c, int argc, char **argv)
 {
 	struct timespec	 pause = { 1, 0 };
 	struct answer	 ans;
-	bool		 valid, done;
+	bool		 valid, done, waited = false;
 	int		 rc;
 
 	if (!options_only(c, NULL, argc, argv, &rc))
@@ -168,9 +169,12 @@ cmd_tls_join(struct ctl *c, int argc, char **argv)
 		}
 		if (done)
 			break;
+		waited = true;
 		nanosleep(&pause, NULL);
 	}
 	printf("This datacenter uses the root of the primary datacenter. "
 	    "Certificates are\nrenewed automatically.\n");
+	if (!waited)
+		puts(NOTHING_CHANGED);
 	return 0;
 }

@@ -262,7 +262,8 @@ is_readable(int fd)
 /* ---- a request ---- */
 
 static enum outcome
-take_reply(struct local_agent *a, const struct control_reply *r, int *steps)
+take_reply(struct local_agent *a, const struct control_reply *r,
+    struct control_request *q, int *steps)
 {
 	const char *text = str_or(r->text, "");
 
@@ -277,6 +278,9 @@ take_reply(struct local_agent *a, const struct control_reply *r, int *steps)
 	case CONTROL_NOTICE:
 		fprintf(stderr, "Note: %s\n", installation_message(text));
 		return OUTCOME_OPEN;
+	case CONTROL_UNCONFIRMED:
+		q->confirm = false;
+		return OUTCOME_OPEN;
 	case CONTROL_DONE:
 		return OUTCOME_DONE;
 	default:
@@ -288,7 +292,7 @@ take_reply(struct local_agent *a, const struct control_reply *r, int *steps)
 
 /* Serves one connection.  The ticket goes only to root or the agent's user. */
 static enum outcome
-serve(struct local_agent *a, const struct control_request *q, int *steps)
+serve(struct local_agent *a, struct control_request *q, int *steps)
 {
 	enum outcome outcome = OUTCOME_OPEN;
 	struct control_reply r;
@@ -307,7 +311,7 @@ serve(struct local_agent *a, const struct control_request *q, int *steps)
 			continue;
 		if (!control_receive(fd, &control_reply_schema, &r))
 			break;
-		outcome = take_reply(a, &r, steps);
+		outcome = take_reply(a, &r, q, steps);
 		schema_clear(&control_reply_schema, &r);
 	}
 	if (outcome != OUTCOME_FAILED)
@@ -316,8 +320,9 @@ serve(struct local_agent *a, const struct control_request *q, int *steps)
 }
 
 bool
-local_agent_request(struct local_agent *a, const struct control_request *q)
+local_agent_request(struct local_agent *a, const struct control_request *first)
 {
+	struct control_request q = *first;
 	enum outcome outcome = OUTCOME_OPEN;
 	time_t began = now_s(), seen = began;
 	pid_t pid;
@@ -336,7 +341,7 @@ local_agent_request(struct local_agent *a, const struct control_request *q)
 		}
 		if (is_readable(a->listener)) {
 			may_start = false;
-			outcome = serve(a, q, &steps);
+			outcome = serve(a, &q, &steps);
 			seen = now_s();
 			if (outcome == OUTCOME_OPEN)
 				(void)poll(NULL, 0, POLL_MS);

@@ -95,7 +95,7 @@ cmd_cluster_create(struct ctl *c, int argc, char **argv)
 {
 	struct control_request q = { .action = CONTROL_CREATE };
 	const char *backup = NULL, *node = NULL, *run_dir = NULL;
-	bool dns = false, ok;
+	bool dns = false, granted = false, ok;
 	const struct opt opts[] = {
 		{ "enable-dns", OPT_FLAG, &dns, NULL,
 		  "Let DNS queries and callers without a token look up all "
@@ -117,9 +117,10 @@ cmd_cluster_create(struct ctl *c, int argc, char **argv)
 	    member_set_name(&a, node, &q) &&
 	    (backup == NULL || add_backup(&a, backup, &q)) &&
 	    member_become(&a, &q, &n) &&
-	    (!dns || acl_enable_dns(c, "anonymous") == 0);
+	    (!dns || acl_enable_dns(c, "anonymous", &granted) == 0);
 	if (ok)
 		print_next_steps(&a, &n, backup != NULL);
+	a.changed |= granted;
 	return member_finish(&a, &q, &n, ok);
 }
 
@@ -154,7 +155,7 @@ print_joined(const struct local_agent *a, const struct own_node *n,
 int
 cmd_cluster_join(struct ctl *c, int argc, char **argv)
 {
-	struct control_request q = { .action = CONTROL_JOIN };
+	struct control_request q = { .action = CONTROL_JOIN, .confirm = true };
 	const char *path = NULL, *node = NULL, *run_dir = NULL;
 	const struct opt opts[] = {
 		FORCE_OPTION(&q.force),

@@ -10,6 +10,7 @@
 #include "common/acl/template.h"
 #include "common/base/util.h"
 #include "common/types/msg.h"
+#include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/member.h"
 
 bool
@@ -164,6 +165,8 @@ int
 member_finish(struct local_agent *a, struct control_request *q,
     struct own_node *n, bool ok)
 {
+	if (ok && !a->changed)
+		puts(NOTHING_CHANGED);
 	local_agent_close(a);
 	schema_clear(&control_request_schema, q);
 	member_clear_node(n);

@@ -19,6 +19,7 @@
 #include "discoctl/acl/cmd.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/check_option.h"
 #include "discoctl/setup/cmd.h"
 #include "discoctl/setup/service_file.h"
@@ -36,6 +37,7 @@ struct install {
 	bool			 token_given;
 	bool			 sidecar;
 	bool			 invalid;
+	bool			 was_installed;	/* with this definition */
 };
 
 /* ---- the definition ---- */
@@ -441,6 +443,8 @@ install(struct install *in)
 	if (!ensure_token(in))
 		return false;
 	text = file_text(in);
+	in->was_installed = str_equal(text, in->file.previous) &&
+	    is_in_catalog(in->agent.ctl, in);
 	ok = is_valid(in, text) &&
 	    service_file_replace(&in->file, text, in->sidecar);
 	explicit_bzero(text, strlen(text));
@@ -506,6 +510,9 @@ cmd_services_install(struct ctl *c, int argc, char **argv)
 		    read_token(&in, token_file) && install(&in));
 		if (status == 0)
 			printf("Installed %s in %s\n", in.name, in.file.path);
+		if (status == 0 && in.was_installed && !in.agent.changed &&
+		    !in.file.mesh_created)
+			puts(NOTHING_CHANGED);
 		local_agent_close(&in.agent);
 	}
 	install_clear(&in);

@@ -126,6 +126,16 @@ change_file(const struct service_file *f, const char *path, const char *text)
 	    text != NULL ? "write" : "remove", path, strerror(errno));
 }
 
+static bool
+is_written(const struct service_file *f, const char *text)
+{
+	struct stat st;
+
+	return text != NULL && str_equal(text, f->previous) &&
+	    lstat(f->path, &st) == 0 && st.st_mode == (S_IFREG | 0600) &&
+	    st.st_uid == f->agent->owner;
+}
+
 bool
 service_file_replace(struct service_file *f, const char *text, bool mesh)
 {
@@ -139,7 +149,7 @@ service_file_replace(struct service_file *f, const char *text, bool mesh)
 			return false;
 		f->mesh_created = true;
 	}
-	return change_file(f, f->path, text);
+	return is_written(f, text) || change_file(f, f->path, text);
 }
 
 static bool

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/cmd.h"
 #include "discoctl/setup/service_file.h"
 
@@ -113,10 +114,13 @@ has_left_catalog(struct ctl *c, void *arg)
 static bool
 uninstall(struct uninstall *u)
 {
-	if (u->file.previous == NULL)
-		return agent_lacks_service(u) && local_agent_fail(&u->agent,
-		    "this agent has no service \"%s\"; see \"discoctl services "
-		    "list\"", u->name);
+	if (u->file.previous == NULL) {
+		if (!agent_lacks_service(u))
+			return false;
+		printf("This agent has no service \"%s\".\n", u->name);
+		puts(NOTHING_CHANGED);
+		return true;
+	}
 	if (!has_only_the_service(&u->file) ||
 	    !service_file_replace(&u->file, NULL, false))
 		return false;

@@ -19,6 +19,7 @@
 #include "discod/config/data_dir.h"
 #include "discod/provision/backup.h"
 #include "discod/provision/enroll.h"
+#include "discod/provision/helper_run.h"
 #include "discod/provision/membership.h"
 #include "discod/provision/secure.h"
 #include "discod/provision/set_aside.h"
@@ -257,6 +258,51 @@ membership_check(const struct config *c, const struct control_request *q,
 	else if (reached)
 		*state = MEMBERSHIP_REACHED;
 	return xstrdup(refusal != NULL ? refusal : open_cluster_refusal(q, &h));
+}
+
+/* ---- a member with another ticket ---- */
+
+/* The host's token must not go to the servers of another cluster. */
+bool
+membership_may_stay(const struct config *c, const struct control_request *q)
+{
+	struct ticket ticket;
+	char why[256];
+	bool own;
+
+	if (q->action != CONTROL_JOIN || !c->secured ||
+	    (!str_empty(q->node) && !str_equal(q->node, c->agent.node_name)) ||
+	    ticket_parse(str_or(q->ticket, ""), &ticket, why,
+	    sizeof(why)) == -1)
+		return false;
+	own = ticket.founds[0] == '\0' && has_root_of(c->data_dir, &ticket);
+	ticket_clear(&ticket);
+	return own;
+}
+
+char *
+membership_confirm(const struct provision *p, const struct control_request *q,
+    enum membership_state *state)
+{
+	const struct conf_agent *agent = &p->cfg->agent;
+	struct errand e = { .node = xstrdup(agent->node_name),
+	    .ticket = xstrdup(q->ticket), .state.server = agent->server,
+	    .holder = xcalloc(1, sizeof(*e.holder)) };
+	struct secure_state own;
+	char *cause, *error = NULL;
+
+	(void)read_state(p->cfg->data_dir, &own);
+	e.holder->id = xstrdup(agent->node_id);
+	e.holder->address = xstrdup(agent->advertise_addr);
+	e.holder->token = xstrdup(own.agent);
+	cause = errand_run(p, PROC_RPCD, &e);
+	*state = cause == NULL ? MEMBERSHIP_REACHED : MEMBERSHIP_OTHER;
+	if (cause != NULL && !e.refused)
+		xasprintf(&error, "%s; the agent runs as before", cause);
+	free(cause);
+	schema_clear(&secure_state_schema, &own);
+	schema_clear(&errand_schema, &e);
+	return error;
 }
 
 /* ---- changes ---- */

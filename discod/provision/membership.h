@@ -29,6 +29,19 @@ enum membership_state {
 char *membership_check(const struct config *, const struct control_request *,
     enum membership_state *);
 
+/*
+ * Returns true if the request brings a ticket of this host's own cluster, and
+ * no new name.  This function and the next take the running configuration.
+ */
+bool membership_may_stay(const struct config *, const struct control_request *);
+
+/*
+ * Asks the ticket's servers to confirm this host as it is, and waits for them.
+ * Without an error, the state says whether they have.
+ */
+char *membership_confirm(const struct provision *,
+    const struct control_request *, enum membership_state *);
+
 /* Gives the node the name that the request asks for, unless one is set. */
 void membership_name_node(struct config *, const struct control_request *);
 

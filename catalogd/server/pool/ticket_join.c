@@ -10,6 +10,8 @@
  * The first server of a new datacenter gets the key of the WAN pool, a token for
  * replication as well, and an intermediate CA instead of the root's key.
  *
+ * A host that is already a member takes only the first step, and gets nothing.
+ *
  * Any error ends the call.  After a failure in a later step, the host can
  * repeat the call with the same ticket (catalogd/server/rpc/ticket_receipt.h).
  */
@@ -23,6 +25,7 @@
 #include "catalogd/server/ca/node_cert.h"
 #include "common/pki/x509.h"
 #include "common/types/acl.h"
+#include "common/types/errors.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/ticket.h"
 #include "common/base/util.h"
@@ -198,6 +201,17 @@ proceed(struct gossip_call *c)
 		ev_timer_set(c->soon, 0);
 }
 
+/* An error makes the member enroll again, and a failure leaves it running. */
+static void
+respond_to_holder(struct gossip_call *c)
+{
+	if (err_is_unconfirmed(c->error))
+		return;
+	c->guest->a.failure = c->error;
+	c->error = NULL;
+	schema_encode(&ticket_joined_schema, &c->guest->a, &c->reply);
+}
+
 static void
 on_used(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -208,7 +222,9 @@ on_used(enum call_status status, const char *error, const uint8_t *body,
 		c->error = xstrdup(c->guest->grant.check == JOIN_CHECK_ROSTER ?
 		    "another member enrolled at the same moment; try again" :
 		    "another host has just used this ticket; try again");
-	if (c->error != NULL) {
+	if (c->guest->q.holder != NULL)
+		respond_to_holder(c);
+	if (c->error != NULL || c->guest->q.holder != NULL) {
 		gossip_run(c);
 		return;
 	}
@@ -288,7 +304,10 @@ use(struct gossip_call *c)
 		ticket_hash(x->q.secret.p, ticket);
 	if (x->q.claim.n == TICKET_SECRET_LEN)
 		ticket_hash(x->q.claim.p, claim);
-	q.hash = q.member ? claim : ticket;
+	if ((q.holder = x->q.holder) != NULL)
+		q.held = ticket;
+	else
+		q.hash = q.member ? claim : ticket;
 	q.claim = claim;
 	gossip_ask_servers(c, "Ticket.Use", &ticket_use_schema, &q, on_used);
 }
@@ -381,7 +400,7 @@ join_run(struct gossip_call *c)
 		c->step = STEP_LAN;
 		return start(c);
 	}
-	if (c->error != NULL)
+	if (c->error != NULL || c->guest->q.holder != NULL)
 		return false;
 	if (missing_token(c->guest) != NULL) {
 		make_token(c);
@@ -406,7 +425,10 @@ join_take(struct gossip_call *c, const uint8_t *body, size_t len)
 		c->error = xstrdup("this server does not accept tickets "
 		    "because its cluster is not secure; run \"discoctl "
 		    "secure\" first");
-	else {
+	else if (x->q.holder != NULL) {
+		if (x->q.secret.n != TICKET_SECRET_LEN)
+			c->error = xstrdup("a confirmation needs a ticket");
+	} else {
 		str_set(&x->a.state.datacenter, datacenter_of(c));
 		if (!grant_fits(&x->a.state, str_or(x->q.node, ""),
 		    str_or(x->q.csr, ""), err, sizeof(err)))

@@ -24,11 +24,13 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/roster.h"
+#include "catalogd/server/rpc/ticket_holder.h"
 #include "catalogd/server/rpc/ticket_receipt.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/codec/msgpack.h"
 #include "common/model/cidr.h"
 #include "common/pki/ticket.h"
 #include "common/types/errors.h"
@@ -428,9 +430,8 @@ retire_former_name(struct server *srv, const struct ticket_use *q,
 	return r->error == NULL;
 }
 
-/* Counts the host, and revokes the tokens of earlier hosts with its name. */
 static void
-admit(struct server *srv, const struct ticket_use *q, struct ticket_row *t,
+record_use(struct server *srv, const struct ticket_use *q, struct ticket_row *t,
     uint64_t index, struct wbuf *entry)
 {
 	struct security_change c = { 0 };
@@ -443,10 +444,35 @@ admit(struct server *srv, const struct ticket_use *q, struct ticket_row *t,
 	op->row.index = index;
 	receipt_add(srv->store, q, &c);
 	write_change(srv, &c, entry);
-	node_token_revoke(srv, q->node, str_empty(t->founds) ?
-	    srv->agent.datacenter : t->founds);
 	log_info("ticket %.8s: used by node %s at %s", t->hash, q->node,
 	    str_or(q->from, "?"));
+}
+
+/* Counts a member once, with its ID as the claim.  It keeps its token. */
+static void
+confirm_holder(struct server *srv, const struct ticket_use *request,
+    struct wbuf *entry, struct reply *r)
+{
+	struct ticket_use q = *request;
+	struct ticket_row t;
+	uint64_t index;
+
+	q.hash = q.held;
+	q.claim = q.holder->id;
+	index = store_security_get(srv->store, SECURITY_TICKET, q.hash,
+	    &ticket_row_schema, &t);
+	if (!ticket_holder_is_member(srv, &q) || !str_empty(t.node) ||
+	    (index != 0 && !str_equal(t.role, q.server ? "server" : "client")))
+		reply_error(r, ERR_UNCONFIRMED);
+	else if (receipt_matches(srv->store, &q))
+		mp_bool(&r->body, true);
+	else if (index == 0)
+		reply_error(r, "the ticket was revoked, or has expired");
+	else if (is_good(&t, &q, false, r)) {
+		t.used++;
+		record_use(srv, &q, &t, index, entry);
+	}
+	schema_clear(&ticket_row_schema, &t);
 }
 
 static void
@@ -458,6 +484,10 @@ ticket_use_write(struct server *srv, void *arg, struct wbuf *entry,
 	uint64_t index;
 	bool repeated;
 
+	if (q->holder != NULL) {
+		confirm_holder(srv, q, entry, r);
+		return;
+	}
 	if (q->member) {
 		roster_use(srv, q, entry, r);
 		return;
@@ -466,7 +496,7 @@ ticket_use_write(struct server *srv, void *arg, struct wbuf *entry,
 	    &ticket_row_schema, &t);
 	repeated = receipt_matches(srv->store, q);
 	if (index == 0)
-		reply_error(r, "no such ticket: it was revoked, or belongs to "
+		reply_error(r, ERR_NO_TICKET ": it was revoked, or belongs to "
 		    "another cluster");
 	else if (str_empty(q->node))
 		reply_error(r, "missing node name");
@@ -474,7 +504,10 @@ ticket_use_write(struct server *srv, void *arg, struct wbuf *entry,
 	    name_is_free(srv, &t, q->node, r) &&
 	    retire_former_name(srv, q, r)) {
 		t.used += repeated ? 0 : 1;
-		admit(srv, q, &t, index, entry);
+		record_use(srv, q, &t, index, entry);
+		/* Earlier hosts with this name lose their tokens. */
+		node_token_revoke(srv, q->node, str_empty(t.founds) ?
+		    srv->agent.datacenter : t.founds);
 	}
 	schema_clear(&ticket_row_schema, &t);
 }
