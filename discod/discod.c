@@ -265,6 +265,7 @@ clear(struct parent *p)
 	suite_signals_free(p);
 	ev_timer_free(p->timer);
 	ev_timer_free(p->expiry);
+	ev_timer_free(p->clock_poll);
 	ev_timer_free(p->renewer);
 	auto_reload_free(p->auto_reload);
 	ev_free(p->ev);

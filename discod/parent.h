@@ -194,6 +194,8 @@ struct parent {
 	struct secure_state	 servers;	/* to store, if join is set */
 	pid_t			 storing;	/* the last worker for that */
 	struct ev_timer		*expiry;	/* daily certificate check */
+	struct ev_timer		*clock_poll;
+	int64_t			 clock_base_s;	/* wall clock minus uptime */
 	struct ev_timer		*renewer;	/* for auto_config, or NULL */
 
 	/* reload.c */

@@ -9,6 +9,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/base/duration.h"
@@ -27,6 +28,8 @@
 #define RENEW_AGAIN_MS	60000
 /* A host that slept finds out by its clock, and timers have not moved. */
 #define LOOK_MS		300000
+#define CLOCK_POLL_MS	15000
+#define CLOCK_STEP_S	60	/* A larger change means that it was set. */
 #define GRACE_MS	2000	/* for the worker when discod stops */
 #define GRACE_POLL_MS	10
 
@@ -257,11 +260,37 @@ on_expiry_timer(void *arg)
 	secure_renew(p);
 }
 
+static int64_t
+clock_base_s(void)
+{
+	return (ev_wall_ns() - (int64_t)ev_hrtime()) / NS_PER_S;
+}
+
+/* Timers do not notice that the clock is set, but certificates expire by it. */
+static void
+on_clock_poll(void *arg)
+{
+	struct parent *p = arg;
+
+	ev_timer_set(p->clock_poll, CLOCK_POLL_MS);
+	if (is_busy(p) ||
+	    llabs(clock_base_s() - p->clock_base_s) < CLOCK_STEP_S)
+		return;
+	p->clock_base_s = clock_base_s();
+	secure_renew(p);
+	if (p->renewer != NULL)
+		ev_timer_set(p->renewer, 0);
+}
+
 void
 suite_watch_expiry(struct parent *p)
 {
-	if (p->expiry == NULL)
+	if (p->expiry == NULL) {
 		p->expiry = ev_timer_new(p->ev, on_expiry_timer, p);
+		p->clock_poll = ev_timer_new(p->ev, on_clock_poll, p);
+		p->clock_base_s = clock_base_s();
+		ev_timer_set(p->clock_poll, CLOCK_POLL_MS);
+	}
 	/* What has expired stopped the start, or is among its warnings. */
 	log_expiring(p, false);
 	ev_timer_set(p->expiry, DAY_MS);

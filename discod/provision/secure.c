@@ -20,6 +20,7 @@
 #include <strings.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/pki/enrollment.h"
@@ -216,6 +217,29 @@ secure_make(const struct provision *p)
 
 /* ---- renewing ---- */
 
+/*
+ * Returns true if the clock is earlier than every root in the text, and so must
+ * be wrong.  A certificate of that time may have expired once the clock is right.
+ */
+static bool
+precedes_roots(const char *pem, int64_t now_s)
+{
+	X509	*x;
+	int64_t	 from;
+	bool	 early = false;
+
+	for (pem = str_or(pem, "");
+	    (pem = strstr(pem, "-----BEGIN CERTIFICATE")) != NULL; pem++) {
+		x = crt_read(pem);
+		early = x != NULL &&
+		    crt_get_time(X509_get0_notBefore(x), &from) && now_s < from;
+		X509_free(x);
+		if (!early)
+			break;
+	}
+	return early;
+}
+
 bool
 secure_cert_is_old(const struct provision *p, int64_t now_s)
 {
@@ -231,7 +255,7 @@ secure_cert_is_old(const struct provision *p, int64_t now_s)
 	X509_free(x);
 	crt_key_free(text);	/* which is behind it */
 	free(path);
-	return old;
+	return old && !precedes_roots(p->cfg->rpc.tls.ca, now_s);
 }
 
 /* Reads the node's state, its CA, and its certificate with the key. */
@@ -299,6 +323,9 @@ secure_renew_cert(const struct provision *p, const struct errand *with)
 		str_set(&e.certs.ca_key, with->certs.ca_key);
 	}
 	str_set(&e.ahead, with->ahead);
+	if (why == NULL && precedes_roots(e.certs.ca, time(NULL)))
+		why = xstrdup("this host's clock is earlier than the CA's "
+		    "root; correct the clock");
 	if (why == NULL)
 		why = run_rpcd(p, &e);
 	if (why == NULL && e.state.server)

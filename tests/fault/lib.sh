@@ -42,3 +42,16 @@ machine() { # NODE SHIFT BAD-DISK: as machine.c reads it
 	$PY -c 'import struct, sys; open(sys.argv[1], "r+b").write(struct.pack("=qq", *map(int, sys.argv[2:])))' "$T/$1/machine" "$2" "$3"
 }
 clock() { machine "$1" "$2" 0; }
+# skip_time SECONDS NODE...: their timers expire as if that much more time had passed.
+skip_time() {
+	local n
+	for n in "${@:2}"; do
+		$PY -c 'import os, sys
+fd = os.open(sys.argv[1], os.O_RDWR)
+skipped = int.from_bytes(os.pread(fd, 8, 16), sys.byteorder) + int(sys.argv[2])
+os.pwrite(fd, skipped.to_bytes(8, sys.byteorder), 16)' "$T/$n/machine" "$1"
+	done
+}
+
+# draw VARIABLE WORD...: it does not print, because a subshell has another $RANDOM.
+draw() { printf -v "$1" %s "${@:RANDOM % ($# - 1) + 2:1}"; }

@@ -212,7 +212,9 @@ START_TEST(who_has_it_waits_for_the_next)
 	answer_signed();
 	is_leaf(1);
 	ck_assert(ask("one", 1, 2000) != NULL);
-	ck_assert_uint_eq(agent_api_run(api, 3000), half);
+	/* Until then, it wakes only to read the wall clock. */
+	ck_assert_uint_eq(agent_api_run(api, 3000), 3000 + 10 * SEC);
+	ck_assert_uint_eq(agent_api_run(api, half - SEC), half);
 	ck_assert_uint_eq(got.body.len, 0);
 	(void)agent_api_run(api, half);
 	answer_roots();

@@ -24,7 +24,8 @@
 
 #define CALL_MS		30000
 #define TAKEOVER_MS	500	/* until a cancelled renewal is noticed */
-#define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
+#define WRONG_CLOCK_MS	60000	/* see leaf_check_clock() */
+#define CLOCK_POLL_MS	10000
 #define KEPT_MAX	256	/* besides one for each service */
 #define IDLE_MS		60000	/* A leaf unused this long is evicted first. */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
@@ -36,7 +37,7 @@ struct leaf {
 	char			*service, *secret;
 	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
-	uint64_t		 renew_ms, used_ms;
+	uint64_t		 signed_ms, renew_ms, used_ms;
 	struct limit_share	 share;		/* used by leaf_make_room() */
 	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
@@ -59,6 +60,7 @@ struct leaves {
 	TAILQ_HEAD(leaf_list, leaf) all;
 	TAILQ_HEAD(, leaf_wait)	 waits;
 	uint64_t		 gen;		/* counts changes */
+	uint64_t		 clock_ms;	/* the next poll_clock() */
 	/* The blocking query for the CA's roots, while any leaf is cached. */
 	void			*call;
 	struct query_loop	 loop;
@@ -129,8 +131,8 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	schema_clear(&ca_roots_schema, &a);
 }
 
-uint64_t
-agent_leaves_run(struct agent_api *api, uint64_t now)
+static uint64_t
+watch_roots(struct agent_api *api, uint64_t now)
 {
 	struct dc_request	 q = {
 		.datacenter = api->agent->conf.datacenter,
@@ -248,7 +250,7 @@ leaf_keep(struct leaf_wait *w, struct issued_cert *issued)
 	l->secret = xstrdup(w->base.secret);
 	l->root = xstrdup(w->root);
 	l->issued = *issued;
-	l->used_ms = w->asked_ms;
+	l->signed_ms = l->used_ms = w->asked_ms;
 	l->renew_ms = w->asked_ms + (uint64_t)((gotime_ns(&issued->to) - from) /
 	    2 / NS_PER_MS);
 	TAILQ_INSERT_HEAD(&api->leaves->all, l, entry);
@@ -258,16 +260,56 @@ leaf_keep(struct leaf_wait *w, struct issued_cert *issued)
 	api->agent->ops.changed(api->agent->ops.arg);
 }
 
-/* Replaces a certificate soon if the leader's clock was ahead when it signed. */
+/* ---- wrong clocks ---- */
+
+/*
+ * Replaces a certificate soon if the wall clock contradicts its age.  The next
+ * one may be no better, so each is kept for at least WRONG_CLOCK_MS.
+ */
 static void
 leaf_check_clock(struct agent_api *api, struct leaf *l, uint64_t now)
 {
-	if (l != NULL && api->ops.wall_ns != NULL &&
-	    gotime_ns(&l->issued.from) > api->ops.wall_ns(api->ops.arg) &&
-	    l->renew_ms > now + EARLY_MS) {
-		l->renew_ms = now + EARLY_MS;
+	int64_t		 from = gotime_ns(&l->issued.from);
+	int64_t		 to = gotime_ns(&l->issued.to);
+	int64_t		 wall = api->ops.wall_ns(api->ops.arg);
+	uint64_t	 at = l->signed_ms + WRONG_CLOCK_MS;
+
+	if (wall >= from && wall < to - (to - from) / 10)
+		return;
+	/* One that is not valid yet is often good, and this clock is behind. */
+	if (wall < from)
+		at = now + WRONG_CLOCK_MS;
+	else if (at < now)
+		at = now + rng_below(&api->agent->rng, CLOCK_POLL_MS);
+	if (at < l->renew_ms) {
+		l->renew_ms = at;
 		api->leaves->gen++;
 	}
+}
+
+/* Returns the time of the next poll. */
+static uint64_t
+poll_clock(struct agent_api *api, uint64_t now)
+{
+	struct leaf	*l;
+
+	if (TAILQ_EMPTY(&api->leaves->all) || api->ops.wall_ns == NULL)
+		return AGENT_NEVER;
+	if (now >= api->leaves->clock_ms) {
+		api->leaves->clock_ms = now + CLOCK_POLL_MS;
+		TAILQ_FOREACH(l, &api->leaves->all, entry)
+			leaf_check_clock(api, l, now);
+	}
+	return api->leaves->clock_ms;
+}
+
+uint64_t
+agent_leaves_run(struct agent_api *api, uint64_t now)
+{
+	uint64_t	 roots = watch_roots(api, now);
+	uint64_t	 clock = poll_clock(api, now);
+
+	return roots < clock ? roots : clock;
 }
 
 /* ---- a new one ---- */
@@ -522,7 +564,8 @@ on_agent_leaf(struct api_request *r)
 		return refuse(r);
 	l = leaf_find(r->api, q->service, secret);
 	leaf_touch(r->api, l, r->now);
-	leaf_check_clock(r->api, l, r->now);
+	if (l != NULL && r->api->ops.wall_ns != NULL)
+		leaf_check_clock(r->api, l, r->now);
 	if (l != NULL && r->now < l->renew_ms &&
 	    (q->index == 0 || l->issued.modify_index > q->index)) {
 		api_answer(r, &issued_cert_schema, &l->issued);
