@@ -20,6 +20,7 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "discod/listen.h"
 #include "discod/start.h"
 
@@ -52,6 +53,59 @@ static bool
 is_optional(enum socket_kind kind)
 {
 	return kind == SOCK_GRPC_TCP || kind == SOCK_GRPC_TLS;
+}
+
+static bool
+host_lacks(const char *ip)
+{
+	struct sockaddr_storage	ss;
+	int			fd;
+	bool			lacks;
+
+	if (addr_parse(ip, 0, &ss) == -1 ||
+	    (fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+		return false;
+	lacks = bind(fd, (const struct sockaddr *)&ss, addr_len(&ss)) == -1 &&
+	    errno == EADDRNOTAVAIL;
+	close(fd);
+	return lacks;
+}
+
+/* Returns true if the listener other lets the agent wait for a's address. */
+static bool
+allows_wait(const struct listen_addr *other, const struct listen_addr *a)
+{
+	/* gRPC waits only together with DNS or HTTP. */
+	if (is_optional(a->kind))
+		return !is_optional(other->kind) && str_equal(other->ip, a->ip);
+	if (other->path != NULL)
+		return a->kind == SOCK_HTTP_TCP &&
+		    strcmp(other->key, "addresses.http") == 0;
+	return other->kind == a->kind && !host_lacks(other->ip);
+}
+
+/*
+ * Returns true if the host lacks the address, and the agent can start anyway.
+ * Gossip and RPC have only one address each, so they never wait.
+ */
+static bool
+is_late(const struct listen_vec *all, const struct listen_addr *a)
+{
+	if (a->ip == NULL || !host_lacks(a->ip))
+		return false;
+	for (size_t i = 0; i < all->n; i++)
+		if (allows_wait(&all->item[i], a))
+			return true;
+	return false;
+}
+
+/* This option also applies to IPv6.  If it fails, bind() reports the error. */
+static void
+allow_late(int fd)
+{
+	int	one = 1;
+
+	(void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &one, sizeof(one));
 }
 
 static const char *
@@ -159,6 +213,8 @@ bind_ip(struct parent *p, const struct listen_addr *a, unsigned worker,
 		return -1;
 	options(fd, a, ss->ss_family,
 	    gossips_over_ipv4(&p->cfg.agent, a->kind));
+	if (is_late(&p->cfg.listen, a))
+		allow_late(fd);
 	if ((worker == 0 || share(fd) == 0) &&
 	    bind(fd, (const struct sockaddr *)ss, addr_len(ss)) == 0 &&
 	    (worker > 0 || !is_shared(p, a) || share(fd) == 0) &&
@@ -281,7 +337,12 @@ add_bound(struct parent *p, const struct listen_addr *a, unsigned worker,
 	if (a->path == NULL) {
 		b->ip = xstrdup(a->ip);
 		b->port = a->port;
+		b->late = host_lacks(a->ip);
 	}
+	if (b->late && worker == 0 && kinds[a->kind].type == SOCK_STREAM)
+		xasprintf(VEC_ADD(&p->cfg.warnings), "%s: no interface of this "
+		    "host has the address %s yet; the listener will work once "
+		    "it appears", a->key, a->ip);
 }
 
 /* Consul needs no Unix socket, so its unit may forbid them. */
@@ -388,8 +449,21 @@ listen_all(struct parent *p)
 		    strerror(errno));
 }
 
+void
+listen_report_late(struct parent *p)
+{
+	for (struct bound *b = p->bound; b < p->bound + p->nbound; b++) {
+		b->late = b->late && host_lacks(b->ip);
+		if (b->late)
+			condition_set(CONDITION_LISTENER_WAITING, b->ip, "No "
+			    "interface has had this address since the agent "
+			    "started.");
+	}
+}
+
 char *
-listen_try(const struct listen_vec *running, const struct listen_addr *a)
+listen_try(const struct listen_vec *running, const struct listen_vec *next,
+    const struct listen_addr *a)
 {
 	struct sockaddr_storage	 ss;
 	char			 text[ADDR_TEXT_MAX + 16], *error = NULL;
@@ -408,6 +482,8 @@ listen_try(const struct listen_vec *running, const struct listen_addr *a)
 	if (fd == -1)
 		return NULL;
 	options(fd, a, ss.ss_family, false);
+	if (is_late(next, a))
+		allow_late(fd);
 	if (bind(fd, (const struct sockaddr *)&ss, addr_len(&ss)) == -1) {
 		err = errno;
 		xasprintf(&error, CANNOT_LISTEN, a->key, text, strerror(err),

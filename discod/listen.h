@@ -17,16 +17,22 @@ struct bound {
 	uint16_t		 port;
 	bool			 waiting;	/* a server port of a standby:
 						   bound, but not listening */
+	bool			 late;		/* The host has not had the
+						   address yet. */
 };
 
 /* Binds every configured address, or exits through start_fail(). */
 void listen_all(struct parent *);
 
 /*
- * Returns why another start could not bind the address, or NULL.  The caller
- * frees the text.  A port that is in the running list counts as free.
+ * Returns why another start could not bind this address of next, or NULL.  The
+ * caller frees the text.  A port that is in the running list counts as free.
  */
-char *listen_try(const struct listen_vec *running, const struct listen_addr *);
+char *listen_try(const struct listen_vec *running,
+    const struct listen_vec *next, const struct listen_addr *);
+
+/* Sets the polled condition for each address that has not appeared yet. */
+void listen_report_late(struct parent *);
 
 /* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
 int listen_as_server(struct parent *);

@@ -191,7 +191,8 @@ start_error(const struct config *running, const struct config *next)
 		xasprintf(&error, "It would not find this node's credentials, "
 		    "which were in %s/secure.", running->data_dir);
 	for (size_t i = 0; error == NULL && i < next->listen.n; i++)
-		error = listen_try(&running->listen, &next->listen.item[i]);
+		error = listen_try(&running->listen, &next->listen,
+		    &next->listen.item[i]);
 	return error;
 }
 

@@ -13,6 +13,7 @@
 #include "common/sockaddr/sockaddr.h"
 #include "discod/config/cert_check.h"
 #include "discod/host.h"
+#include "discod/listen.h"
 #include "discod/next_start.h"
 #include "discod/self_check.h"
 
@@ -54,6 +55,25 @@ check_address(struct parent *p)
 		    p->advertised.iface);
 	else
 		condition_clear(CONDITION_ADDRESS_LOST, NULL);
+	ifaces_clear(&ifs);
+}
+
+/* Opening such a listener could expose an API that has always been closed. */
+static void
+check_listeners(const struct config *cfg)
+{
+	struct iface_vec	ifs = { 0 };
+	struct strmap		closed = { 0 };
+
+	if (!config_has_listener_template(cfg))
+		return;
+	ifaces_read(&ifs);
+	config_unopened_listeners(cfg, &ifs, &closed);
+	for (size_t i = 0; i < closed.n; i++)
+		condition_set(CONDITION_LISTENER_NOT_OPEN, closed.item[i].key,
+		    "The template in %s did not select this address when the "
+		    "agent started.", closed.item[i].val);
+	strmap_clear(&closed);
 	ifaces_clear(&ifs);
 }
 
@@ -231,6 +251,8 @@ self_check_poll(struct parent *p)
 	check_certificates(p);
 	check_auto_config(p->cfg.kept.cert);
 	check_secrets(&p->cfg);
+	check_listeners(&p->cfg);
+	listen_report_late(p);
 	next_start_check(p, false);
 	for (i = 0; i < p->nkids; i++)
 		check_crash_loop(&p->kids[i]);

@@ -661,3 +661,70 @@ addr_listeners(const struct values *v, const struct config_env *env,
 	if (v_bool(v, KEY_SERVER) && !c->grpc_tls_unusable)
 		grpc_listeners(v, env, c, SOCK_GRPC_TLS);
 }
+
+/* ---- templates that select more after the start ---- */
+
+static const struct client_listener {
+	enum socket_kind	kind;
+	enum key		key, fallback;
+} client_listeners[] = {
+	{ SOCK_DNS_UDP, KEY_ADDR_DNS, KEY_CLIENT_ADDR },
+	{ SOCK_HTTP_TCP, KEY_ADDR_HTTP, KEY_CLIENT_ADDR },
+	{ SOCK_HTTPS_TCP, KEY_ADDR_HTTPS, KEY_CLIENT_ADDR },
+	{ SOCK_SIDECAR_TCP, KEY_ADDR_GRPC, KEY_ADDR_GRPC },
+	{ SOCK_GRPC_TCP, KEY_ADDR_GRPC, KEY_CLIENT_ADDR },
+	{ SOCK_GRPC_TLS, KEY_ADDR_GRPC_TLS, KEY_CLIENT_ADDR }
+};
+
+static bool
+is_enabled(const struct config *c, enum socket_kind kind)
+{
+	for (size_t i = 0; i < c->listen.n; i++)
+		if (c->listen.item[i].kind == kind)
+			return true;
+	/* HTTP can start with only a Unix socket. */
+	return kind == SOCK_HTTP_TCP && v_num(c->values, KEY_PORT_HTTP) > 0;
+}
+
+/* Returns the key whose template gives a listener's addresses, or KEY_MAX. */
+static enum key
+template_key(const struct config *c, const struct client_listener *l)
+{
+	enum key key = v_str(c->values, l->key) != NULL ? l->key : l->fallback;
+
+	return strstr(str_or(v_str(c->values, key), ""), "{{") != NULL &&
+	    is_enabled(c, l->kind) ? key : KEY_MAX;
+}
+
+bool
+config_has_listener_template(const struct config *c)
+{
+	for (size_t i = 0; i < NELEM(client_listeners); i++)
+		if (template_key(c, &client_listeners[i]) != KEY_MAX)
+			return true;
+	return false;
+}
+
+void
+config_unopened_listeners(const struct config *c,
+    const struct iface_vec *ifaces, struct strmap *out)
+{
+	const struct config_env env = { .ifaces = *ifaces };
+
+	for (size_t i = 0; i < NELEM(client_listeners); i++) {
+		enum key key = template_key(c, &client_listeners[i]);
+		struct problems ignored = { 0 };
+		struct strs now = { 0 };
+
+		if (key == KEY_MAX)
+			continue;
+		addr_list(c->values, key, key, false, &env, &now, &ignored);
+		for (size_t k = 0; k < now.n; k++)
+			if (!config_listens_on(&c->listen,
+			    client_listeners[i].kind, now.item[k]))
+				strmap_put(out, now.item[k],
+				    config_keys[key].path);
+		strs_clear(&now);
+		strs_clear(&ignored.line);
+	}
+}

@@ -189,6 +189,14 @@ bool config_add_host_addresses(struct config *, const struct iface_vec *);
  */
 bool config_addresses_now(const struct config *running,
     const struct iface_vec *, struct config *fresh, struct strs *errors);
+/* Returns true if a template gives the addresses of DNS or of an API. */
+bool config_has_listener_template(const struct config *);
+/*
+ * Adds each address that such a template selects now, but that has no listener.
+ * Its value is the name of the key.
+ */
+void config_unopened_listeners(const struct config *, const struct iface_vec *,
+    struct strmap *);
 /* Replaces the address from wherever fresh has the address to in its place. */
 void config_move_address(struct config *, const struct config *fresh,
     const char *from, const char *to);
