@@ -841,6 +841,7 @@ on_report(struct loop_report *report, void *arg)
 	if (c->lists != NULL)
 		lists_report(c->lists, report);
 	takeover_report(c->takeover);
+	known_servers_send_voters(c);
 	catalogd_check_conditions(c);
 }
 

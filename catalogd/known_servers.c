@@ -56,3 +56,17 @@ known_servers_review(struct catalogd *c)
 	}
 	schema_clear(&secure_state_schema, &list);
 }
+
+void
+known_servers_send_voters(struct catalogd *c)
+{
+	struct raft_configuration voters = { 0 };
+
+	if (c->server == NULL)
+		return;
+	if (!c->leaving)
+		server_voters(c->server, &voters);
+	ipc_send_schema(child_link(c->child, PROC_GOSSIPD), IMSG_VOTERS, 0,
+	    &raft_configuration_schema, &voters);
+	schema_clear(&raft_configuration_schema, &voters);
+}

@@ -16,10 +16,15 @@
 #include "discod/reload.h"
 
 #define POLL_MS	2000
+/* The first join can succeed between the arrival of an address and a poll. */
+#define GRACE_POLLS	3
 
 struct address_watch {
 	struct ev_timer		*timer;
 	struct address_move	 move[OWN_ADDRESSES];
+	char			*last;		/* the last working address */
+	bool			 reached;	/* a member, since the start */
+	unsigned		 grace;		/* 0: too late to return */
 };
 
 static void
@@ -71,6 +76,46 @@ poll_address(struct parent *p, const struct iface_vec *ifaces,
 	free(from);
 }
 
+/*
+ * An agent that starts before DHCP can choose the address of a second network.
+ * It moves once, when it would choose its last working address again.
+ */
+static void
+return_to_last(struct parent *p, const struct iface_vec *ifaces)
+{
+	struct address_watch	*w = p->address_watch;
+	struct config		 fresh;
+	char			*from;
+
+	if (w->grace == 0 || p->phase != SUITE_RUNNING)
+		return;
+	w->grace -= w->reached;
+	if (str_equal(w->last, p->cfg.agent.advertise_addr) ||
+	    !address_is_better(ifaces, w->last, p->cfg.agent.bind_addr))
+		return;
+	from = xstrdup(p->cfg.agent.advertise_addr);
+	if (config_addresses_now(&p->cfg, ifaces, &fresh, NULL) &&
+	    str_equal(fresh.agent.advertise_addr, w->last))
+		move_agent(p, &fresh, from, w->last);
+	if (str_equal(w->last, p->cfg.agent.advertise_addr))
+		w->grace = 0;
+	config_clear(&fresh);
+	free(from);
+}
+
+void
+address_set_last(struct parent *p, const struct imsg *m)
+{
+	struct address_watch *w = p->address_watch;
+
+	if (w == NULL)
+		return;
+	if (m->len == 0)
+		w->reached = true;
+	else if (w->last == NULL)
+		w->last = xmemdup_str(m->body, m->len);
+}
+
 static void
 on_poll(void *arg)
 {
@@ -81,6 +126,8 @@ on_poll(void *arg)
 
 	if (moves || acls)
 		ifaces_read(&ifaces);
+	if (moves)
+		return_to_last(p, &ifaces);
 	for (unsigned i = 0; moves && i < OWN_ADDRESSES; i++)
 		poll_address(p, &ifaces, (enum own_address)i);
 	if (acls && p->phase == SUITE_RUNNING &&
@@ -98,6 +145,7 @@ address_watch_start(struct parent *p)
 		return;
 	p->address_watch = xcalloc(1, sizeof(*p->address_watch));
 	p->address_watch->timer = ev_timer_new(p->ev, on_poll, p);
+	p->address_watch->grace = GRACE_POLLS;
 	on_poll(p);
 }
 
@@ -111,6 +159,7 @@ address_watch_stop(struct parent *p)
 	for (i = 0; i < OWN_ADDRESSES; i++)
 		address_move_clear(&p->address_watch->move[i]);
 	ev_timer_free(p->address_watch->timer);
+	free(p->address_watch->last);
 	free(p->address_watch);
 	p->address_watch = NULL;
 }

@@ -11,5 +11,7 @@
 /* Begins to poll the interfaces, except in development mode. */
 void address_watch_start(struct parent *);
 void address_watch_stop(struct parent *);
+/* Takes gossipd's IMSG_LAST_ADDRESS. */
+void address_set_last(struct parent *, const struct imsg *);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/base/version.h"
 #include "common/privsep/call.h"
 #include "common/privsep/sandbox_omit.h"
+#include "discod/address.h"
 #include "discod/children.h"
 #include "discod/collectors.h"
 #include "discod/conditions.h"
@@ -319,6 +320,9 @@ on_message(struct kid *k, const struct imsg *m)
 			founding_defer(p);
 		kids_joined(p);
 		suite_check_ready(p);
+		break;
+	case IMSG_LAST_ADDRESS:
+		address_set_last(p, m);
 		break;
 	case IMSG_LEFT:
 		suite_kid_left(p, k);

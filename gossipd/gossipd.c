@@ -19,6 +19,32 @@
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
 
+/* ---- the last working address, for discod/address.c ---- */
+
+/* A node that has never reached a member remembers its first address. */
+static void
+send_last_address(struct gossipd *g)
+{
+	const char *ip = snapshot_address(g->lan.snapshot);
+
+	if (*ip == '\0')
+		snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr);
+	else
+		ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, 0, ip,
+		    strlen(ip), -1);
+}
+
+static void
+confirm_address(struct gossipd *g)
+{
+	if (g->address_works || swim_count_alive(serf_swim(g->lan.serf)) == 0)
+		return;
+	g->address_works = true;
+	snapshot_rejoined(g->lan.snapshot);
+	snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr);
+	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, 0, NULL, 0, -1);
+}
+
 /* ---- the clock ---- */
 
 /* Runs after each turn of the loop. */
@@ -31,6 +57,7 @@ after_turn(void *arg)
 	/* discod restarts this process, so a join must end first. */
 	if (joins_running(g) == 0)
 		clash_report(g);
+	confirm_address(g);
 	pool_turn(&g->lan);
 	if (pool_of(g, true) != NULL)
 		pool_turn(&g->wan);
@@ -67,6 +94,7 @@ on_start(struct child *c, void *arg)
 		warn_of_half(g);
 	}
 	ev_after(g->ev, after_turn, g);
+	send_last_address(g);
 	retry_start(g);
 }
 

@@ -10,6 +10,7 @@
  *	gossipd_net.c	streams
  *	gossipd_join.c	joining: from names to exchanges of state
  *	gossipd_retry.c	joins that no call asked for, and their repetition
+ *	reunion.c	a server's joins after it has lost the other servers
  *	join_faults.c	the reasons why joins fail
  *	gossipd_clash.c	Consul's servers among the members
  *	founding.c	an existing cluster, seen by a server that would create one
@@ -41,6 +42,7 @@ struct pool;
 struct net;
 struct udp;
 struct joins;
+struct reunion;
 
 /* Log lines limited to one a minute for each address. */
 enum say { SAY_SEND, SAY_DROP, SAY_FULL, SAY_STREAM, SAY_CLASH,
@@ -61,6 +63,7 @@ struct retry {
 					   else */
 	bool		 found;		/* somebody was reached */
 	bool		 looks;		/* the start waits for its first round */
+	bool		 running;	/* A join is in progress. */
 	struct ev_timer	*timer;
 	bool			 first;		/* in its first attempt */
 };
@@ -68,6 +71,7 @@ struct retry {
 /* What an exchange of state showed; for as long as its done() runs. */
 struct seen {
 	bool		 itself;	/* the other end is this very node */
+	bool		 voter;		/* It has the node ID of a voter. */
 	/* where Consul's servers are said to be, who may be gone by now */
 	struct gaddr	 heard[8];
 	unsigned	 nheard;
@@ -124,6 +128,7 @@ struct pool {
 	struct ev_timer		*timer;		/* when the core has to run */
 	uint64_t		 timer_at;
 	struct retry		 rejoin, retry_join;
+	struct reunion		*reunion;	/* NULL on a client */
 	bool			 settled;	/* members of an earlier life
 						   are back, or given up */
 	bool			 reached;	/* another was, in this life */
@@ -188,6 +193,7 @@ struct gossipd {
 						   there is */
 	bool			 external_checks; /* has that tag */
 	bool			 shared_checks;	/* the same */
+	bool			 address_works;	/* It has reached a member. */
 	bool			 leaving;
 	bool			 refused;	/* IMSG_REFUSE was sent */
 	bool			 has_log;	/* a server's Raft log */
@@ -333,6 +339,8 @@ void retry_stop(struct gossipd *);
 void retry_refuse(struct gossipd *, const char *why);
 /* A server failed or left: a node that has too few now looks for others. */
 void retry_server_gone(struct pool *);
+/* Returns true if retry_join has succeeded, and is not being repeated. */
+bool retry_join_has_ended(const struct pool *);
 /* Somebody at that address knows this node, which knows nobody: joins him. */
 void retry_met(struct pool *, const struct gaddr *);
 /*

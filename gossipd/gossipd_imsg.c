@@ -16,6 +16,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/reunion.h"
 #include "gossipd/serf/notes.h"
 #include "gossipd/swim/tags.h"
 
@@ -430,6 +431,9 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		break;
 	case IMSG_MEMBER_GONE:
 		on_member_gone(g, m);
+		break;
+	case IMSG_VOTERS:
+		reunion_set_voters(&g->lan, m);
 		break;
 	case IMSG_PROMOTE:
 		clash_log_begun(g);

@@ -24,6 +24,7 @@
 #include "common/join/cloud_query.h"
 #include "common/join/join_exec.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/reunion.h"
 
 #define PARALLEL	8	/* attempts under way at once */
 #define ADDRS_MAX	256	/* addresses of one join, and names */
@@ -203,6 +204,15 @@ look_further(struct attempt *a)
 	return a->heard > 0;
 }
 
+/* A remembered address may have gone to a host of another cluster. */
+static bool
+expects_voter(const struct attempt *a)
+{
+	return a->join->origin == JOIN_VOTER ||
+	    (a->join->origin == JOIN_EARLIER &&
+	    reunion_is_voter_address(a->join->p, &a->to));
+}
+
 static void
 attempt_done(void *arg, const char *why)
 {
@@ -210,6 +220,11 @@ attempt_done(void *arg, const char *why)
 	struct join	*j = a->join;
 	char		 ip[ADDR_TEXT_MAX];
 
+	if (why == NULL && !a->looked && expects_voter(a) && !j->p->seen.voter) {
+		why = "another node has the address of this voter";
+		log_retry(LOG_L_WARN, "not joining %s: %s",
+		    addr_text(&a->to, ip, sizeof(ip)), why);
+	}
 	if (why == NULL && !a->looked) {
 		if (!look_further(a))
 			attempt_join(a);

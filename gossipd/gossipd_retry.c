@@ -34,6 +34,7 @@
 #include "common/join/cloud_query.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/reunion.h"
 #include "gossipd/swim/tags.h"
 
 #define READY_MS	3000	/* then the lists are told anyway */
@@ -246,11 +247,19 @@ retry_server_gone(struct pool *p)
 {
 	struct retry	*r = &p->retry_join;
 
-	/* A server reconnects to its lost peers, but a cloud can name new ones. */
+	/* reunion.c finds lost peers, but a cloud can name their successors. */
 	if (consul_acts_as_server(&p->g->agent) && !has_query(&r->addrs))
 		return;
 	if ((r->found || r->itself) && !ev_timer_pending(r->timer))
 		ev_timer_set(r->timer, r->interval_ms);
+}
+
+bool
+retry_join_has_ended(const struct pool *p)
+{
+	const struct retry *r = &p->retry_join;
+
+	return r->found && !r->running && !ev_timer_pending(r->timer);
 }
 
 /* Adds the remembered servers to retry_join.  Returns false if it has all. */
@@ -276,7 +285,7 @@ retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 
 	if (r->first)
 		first_join_ended(p);
-	r->first = false;
+	r->first = r->running = false;
 	if (r == &p->rejoin)
 		set_settled(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
@@ -335,6 +344,7 @@ retry_again(void *arg)
 	}
 	if (r->found && !needs_server(p))
 		return;
+	r->running = true;
 	join_start(p, &r->addrs, r->one ? JOIN_EARLIER : JOIN_CONFIGURED,
 	    retry_done, r);
 }
@@ -463,6 +473,7 @@ pool_joins(struct pool *p)
 	p->retry_join.fatal = true;
 	retry_begin(p, &p->retry_join, p->wan ? "retry_join_wan" :
 	    "retry_join");
+	reunion_start(p);
 }
 
 /* ---- who knows this node from an earlier life ---- */
@@ -612,6 +623,8 @@ retry_stop(struct gossipd *g)
 {
 	ev_timer_free(g->ready_timer);
 	ev_timer_free(g->flood_timer);
+	reunion_stop(&g->lan);
+	reunion_stop(&g->wan);
 	retry_clear(&g->lan.rejoin);
 	retry_clear(&g->lan.retry_join);
 	retry_clear(&g->wan.rejoin);

@@ -21,6 +21,8 @@ enum join_origin {
 	JOIN_CONFIGURED,	/* start_join or retry_join */
 	JOIN_MANUAL,		/* discoctl join */
 	JOIN_MET,		/* an unknown member has pinged it */
+	JOIN_RESUMED,		/* configured addresses again; see reunion.h */
+	JOIN_VOTER,		/* only if a voter is still at the address */
 	JOIN_FLOOD		/* a local server is missing in the WAN pool */
 };
 #define JOIN_REPORTED	(JOIN_MANUAL + 1)

@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/join/node_identity.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/reunion.h"
 #include "gossipd/swim/path.h"
 #include "gossipd/swim/tags.h"
 
@@ -270,9 +271,11 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 	imsg_member(p, m);
 	if (!p->wan && (ev == SERF_JOINED || ev == SERF_UPDATED))
 		retry_flood(p->g, m);
-	if ((ev == SERF_FAILED || ev == SERF_LEFT) &&
-	    consul_valid_server(ident_meta(m->id)))
+	if (!consul_valid_server(ident_meta(m->id)))
+		return;
+	if (ev == SERF_FAILED || ev == SERF_LEFT)
 		retry_server_gone(p);
+	reunion_note_server(p, ev, m);
 }
 
 static void

@@ -69,7 +69,7 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	}
 
 	/* Backwards, for clocks differ: no row is later than the one after it. */
-	for (const r of rows.slice().reverse()) {
+	for (const r of rows.filter(x => x.Kind !== "server").reverse()) {
 		const kind = r.Kind === "node" ? "member" : r.Kind;
 		const owner = r.Node + "\n" + (r.ServiceID || ""), thing = owner + "\n" + kind + (r.CheckID || "");
 		let o = owners.get(owner), t = things.get(thing), to = level(r, r.To);

@@ -16,6 +16,7 @@
 #include "catalogd/server/cluster/health_poll.h"
 #include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/cluster/vacancy.h"
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/authz.h"
@@ -446,7 +447,7 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 }
 
 void
-server_report(const struct server *srv, struct loop_report *report)
+server_report(struct server *srv, struct loop_report *report)
 {
 	struct replica_stats st;
 
@@ -456,6 +457,7 @@ server_report(const struct server *srv, struct loop_report *report)
 		    REPLICA_SERVERS_MAX, 0);
 		replica_sample_contact(srv->replica);
 		quorum_check(srv);
+		vacancy_poll(srv);
 		lost_writes_report(srv->life->lost_writes);
 		health_poll_refresh(srv->health_poll);
 		lease_check_report(srv);
@@ -474,6 +476,25 @@ server_awaits_peers(const struct server *srv, size_t alive)
 {
 	return srv->replica != NULL && replica_cluster(srv->replica) == 0 &&
 	    alive < srv->agent.bootstrap_expect;
+}
+
+void
+server_voters(const struct server *srv, struct raft_configuration *out)
+{
+	struct replica_server s[REPLICA_SERVERS_MAX];
+	size_t n = 0;
+
+	if (srv->replica != NULL)
+		n = replica_servers(srv->replica, s, NELEM(s));
+	for (size_t i = 0; i < n; i++) {
+		struct raft_server *voter;
+
+		if (!s[i].voter)
+			continue;
+		voter = VEC_ADD(&out->servers);
+		voter->id = xstrdup(s[i].node_id);
+		voter->address = xstrdup(s[i].address);
+	}
 }
 
 /* discod's finding has a subject.  One without is this server's own. */

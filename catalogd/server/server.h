@@ -55,9 +55,11 @@ int server_start(struct server *, char *err, size_t errlen);
 /* Applies a reloaded configuration, which is copied. */
 void server_configure(struct server *, const struct conf_catalog *);
 /* Adds the use of the server's limits to the report, and polls its conditions. */
-void server_report(const struct server *, struct loop_report *);
+void server_report(struct server *, struct loop_report *);
 /* Returns true if it has no log, and that many servers cannot create one. */
 bool server_awaits_peers(const struct server *, size_t alive);
+/* Adds the ID and the address of each voter in its Raft configuration. */
+void server_voters(const struct server *, struct raft_configuration *);
 /* Takes over this node's conditions, which other nodes can ask for. */
 void server_set_conditions(struct server *, const struct condition_report *);
 /* Transfers leadership before a graceful leave, and then calls done(). */

@@ -490,6 +490,7 @@ uint64_t store_ca_index(const struct store *);		/* of the roots */
 #define HISTORY_CHECK		"check"
 #define HISTORY_MAINTENANCE	"maintenance"
 #define HISTORY_LEADER		"leader"
+#define HISTORY_SERVER		"server"	/* a removal by autopilot */
 #define HISTORY_SNAPSHOT	"snapshot"
 #define HISTORY_CONFIG		"configuration"
 #define HISTORY_KEYRING		"keyring"	/* what was done with a key */

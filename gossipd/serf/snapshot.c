@@ -1,8 +1,10 @@
 /*
  * Members and clocks as snapshot lines, both ways.
  */
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <bsd/string.h>
 #include <bsd/sys/tree.h>
 
 #include "common/base/util.h"
@@ -11,6 +13,9 @@
 #define GROWN_MIN	(128u << 10)
 #define GROWN_EACH	256
 #define LINE_MAX_LEN	1024
+/* For Consul, these lines are comments. */
+#define OWN_ADDRESS	"# address: "
+#define OUTSIDE		"# outside: "
 
 struct known {
 	RB_ENTRY(known)	 link;
@@ -33,7 +38,8 @@ struct snapshot {
 	struct known_tree	alive;
 	size_t			n, replay_max;
 	struct serf_clocks	clock;
-	bool			left;
+	bool			left, outside;
+	char			address[INET6_ADDRSTRLEN];
 	struct wbuf		pending;
 };
 
@@ -143,7 +149,12 @@ replay_line(struct snapshot *s, char *line, bool rejoin_after_leave)
 		s->clock.event = strtoull(rest, NULL, 10);
 	else if (after(line, "query-clock: ", &rest))
 		s->clock.query = strtoull(rest, NULL, 10);
+	else if (after(line, OWN_ADDRESS, &rest))
+		(void)strlcpy(s->address, rest, sizeof(s->address));
+	else if (after(line, OUTSIDE, &rest))
+		s->outside = strcmp(rest, "yes") == 0 && !rejoin_after_leave;
 	else if (strcmp(line, "leave") == 0 && !rejoin_after_leave) {
+		s->outside = true;
 		forget_all(s);
 		memset(&s->clock, 0, sizeof(s->clock));
 	}
@@ -247,6 +258,44 @@ snapshot_leave(struct snapshot *s)
 	wb_str(&s->pending, "leave\n");
 }
 
+/* The snapshot of the WAN pool has no address, and needs neither line. */
+static void
+write_own_state(const struct snapshot *s, struct wbuf *w)
+{
+	if (s->address[0] != '\0')
+		wb_printf(w, OWN_ADDRESS "%s\n%s", s->address,
+		    s->outside ? OUTSIDE "yes\n" : "");
+}
+
+const char *
+snapshot_address(const struct snapshot *s)
+{
+	return s->address;
+}
+
+void
+snapshot_set_address(struct snapshot *s, const char *ip)
+{
+	if (strcmp(s->address, ip) == 0)
+		return;
+	(void)strlcpy(s->address, ip, sizeof(s->address));
+	write_own_state(s, &s->pending);
+}
+
+bool
+snapshot_is_outside(const struct snapshot *s)
+{
+	return s->outside;
+}
+
+void
+snapshot_rejoined(struct snapshot *s)
+{
+	if (s->outside)
+		wb_str(&s->pending, OUTSIDE "no\n");
+	s->outside = false;
+}
+
 struct wbuf *
 snapshot_pending(struct snapshot *s)
 {
@@ -268,6 +317,7 @@ snapshot_write(struct snapshot *s, struct wbuf *w)
 
 	RB_FOREACH(k, known_tree, &s->alive)
 		wb_printf(w, "alive: %s %s\n", k->name, k->addr);
+	write_own_state(s, w);
 	write_clock(w, "clock", s->clock.member);
 	write_clock(w, "event-clock", s->clock.event);
 	write_clock(w, "query-clock", s->clock.query);

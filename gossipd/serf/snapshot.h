@@ -33,6 +33,16 @@ void snapshot_gone(struct snapshot *, const char *name);
 void snapshot_clock(struct snapshot *, const struct serf_clocks *last);
 void snapshot_leave(struct snapshot *);
 
+/* Returns this node's last working IP address, or "".  A leave keeps it. */
+const char *snapshot_address(const struct snapshot *);
+void snapshot_set_address(struct snapshot *, const char *ip);
+/*
+ * Returns true if the node left in an earlier run, without rejoin_after_leave,
+ * and snapshot_rejoined() has not been called since.
+ */
+bool snapshot_is_outside(const struct snapshot *);
+void snapshot_rejoined(struct snapshot *);
+
 /* The lines to append to the file; the caller then resets it. */
 struct wbuf *snapshot_pending(struct snapshot *);
 /* Is a file of this size worth rewriting? */

@@ -41,6 +41,19 @@ check_recovery() {
 	    say "the recovery took $((SECONDS - began)) s"
 }
 
+# ---- a room without its uplink ----
+
+cut_uplink() { # NODE...: these hosts keep their links, but reach only each other
+	local n
+	on sw ip link add "room${1#node}" group 1 up type bridge
+	for n; do check "$n loses its uplink" on sw ip link set "$TAG${n#node}" master "room${1#node}"; done
+}
+restore_uplinks() {
+	local n
+	check "the uplinks return" on sw ip link del group 1
+	for n in $NODES; do on sw ip link set "$TAG${n#node}" master br0; done
+}
+
 # ---- a slow link ----
 
 slow_link() { # NODE: a megabit per second, in each direction

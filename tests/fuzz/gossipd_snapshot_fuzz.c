@@ -50,6 +50,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	snapshot_write(s, &w);
 	snapshot_replay(again, (const char *)w.p, w.len, rejoin);
 	if (snapshot_count(s) != snapshot_count(again) ||
+	    strcmp(snapshot_address(s), snapshot_address(again)) != 0 ||
 	    !same_clocks(snapshot_clocks(s), snapshot_clocks(again)))
 		abort();
 	seen.other = again;

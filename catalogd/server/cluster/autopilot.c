@@ -29,6 +29,7 @@
 #include "catalogd/server/cluster/dismiss.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/cluster/suffrage.h"
+#include "catalogd/server/cluster/vacancy.h"
 #include "catalogd/server/cluster/virtual_enable.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/members.h"
@@ -833,8 +834,10 @@ autopilot(struct server *srv, struct replica_server *s, size_t n)
 		change(srv, s, n, who, "promoted to voter");
 		break;
 	case SUFFRAGE_REMOVE:
-		if (drop(srv, s, n, next.peer, "removed because it failed") &&
-		    (m = membership_find_member(srv, who)) != NULL)
+		if (!drop(srv, s, n, next.peer, "removed because it failed"))
+			break;
+		vacancy_open(srv, who, n);
+		if ((m = membership_find_member(srv, who)) != NULL)
 			dismiss_server(srv, m->name);
 		break;
 	case SUFFRAGE_TRANSFER:

@@ -219,13 +219,20 @@ history_add(struct server *srv, const char *kind, const char *to,
     const char *by)
 {
 	struct history_row r = {
-		.time = gotime_of(server_clock(srv).latest),
 		.kind = (char *)(uintptr_t)kind, .node = srv->agent.node_name,
 		.address = srv->agent.advertise_addr,
 		.to = (char *)(uintptr_t)to, .by = (char *)(uintptr_t)by
 	};
-	struct history_note n = { .rows = { &r, 1, true } };
 
+	history_add_row(srv, &r);
+}
+
+void
+history_add_row(struct server *srv, struct history_row *r)
+{
+	struct history_note n = { .rows = { r, 1, true } };
+
+	r->time = gotime_of(server_clock(srv).latest);
 	if (history_recording(srv))
 		propose(srv, &n);
 }

@@ -10,6 +10,7 @@
 
 struct acl;
 struct cause;
+struct history_row;
 struct server;
 struct wbuf;
 
@@ -49,5 +50,7 @@ char *history_author_detail(const struct server *, const struct acl *,
  */
 void history_add(struct server *, const char *kind, const char *to,
     const char *by);
+/* Sets the time of a row, and records it. */
+void history_add_row(struct server *, struct history_row *);
 
 #endif
