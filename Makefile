@@ -344,6 +344,7 @@ INSTALLED = $(SBINDIR)/discod $(SBINDIR)/disco-move $(BINDIR)/discoctl $(BINDIR)
 	   $(SYSCONFDIR)/init.d/disco $(SYSCONFDIR)/init.d/discod $(SYSCONFDIR)/logrotate.d/disco \
 	   $(SYSCONFDIR)/insserv.conf.d/disco \
 	   $(UNITDIR)/disco.service $(UNITDIR)/discod.service $(UNITDIR)/disco-watch@.service \
+	   $(UNITDIR)/disco-wait.service \
 	   $(SYSUSERSDIR)/disco.conf $(TMPFILESDIR)/disco.conf $(SYSCTLDIR)/50-disco.conf \
 	   $(BASHCOMPDIR)/discoctl $(ZSHCOMPDIR)/_discoctl \
 	   $(SHAREDIR)/alerts.yml $(SHAREDIR)/dashboard.json
@@ -368,6 +369,7 @@ install: all
 	sed 's,^ExecStart=,&$(SBINDIR)/,; s,\(^ExecReload.* \)discod,\1$(SBINDIR)/discod,' systemd/disco.service >$(BUILD)/disco.service
 	install -m 644 $(BUILD)/disco.service $(DESTDIR)$(UNITDIR)/disco.service
 	ln -sf disco.service $(DESTDIR)$(UNITDIR)/discod.service
+	install -m 644 systemd/disco-wait.service $(DESTDIR)$(UNITDIR)
 	sed 's,=/usr/bin/,=$(BINDIR)/,' systemd/disco-watch@.service >$(DESTDIR)$(UNITDIR)/disco-watch@.service
 	chmod 644 $(DESTDIR)$(UNITDIR)/disco-watch@.service
 	install -m 644 systemd/disco.sysusers $(DESTDIR)$(SYSUSERSDIR)/disco.conf

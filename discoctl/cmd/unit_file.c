@@ -64,7 +64,8 @@ unit_file_print(const char *prog, const char *name, const char *text)
 	const struct invocation *found;
 	char *path;
 
-	if (strchr(name, '@') == NULL && strcmp(name, own) != 0) {
+	/* The units named disco-* serve both programs. */
+	if (strchr(name, '-') == NULL && strcmp(name, own) != 0) {
 		fprintf(stderr, "%s is for a program with another name; use "
 		    "%s\n", name, own);
 		return 1;

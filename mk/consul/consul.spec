@@ -54,6 +54,7 @@ end
 /usr/lib/cni/consul-cni
 /usr/lib/consul
 /usr/lib/systemd/system/consul.service
+/usr/lib/systemd/system/disco-wait.service
 /usr/lib/systemd/system/disco-watch@.service
 /usr/share/disco
 %license /usr/share/doc/consul

@@ -51,6 +51,7 @@ life() {
 	    host "stat -c %U /etc/consul.d /opt/consul | xargs"
 	check "  the service is not started" is inactive unit ActiveState
 	check "  nor enabled" is disabled unit UnitFileState
+	check "  name lookups wait for the agent" host "systemctl cat disco-wait.service"
 	check "  there is a unit for watches" host "systemctl cat disco-watch@.service"
 	host "echo 'server = true, bootstrap_expect = 1' >>/etc/consul.d/consul.hcl"
 	check "  it starts" host "systemctl enable --now consul"
