@@ -485,6 +485,7 @@ on_look(void *arg)
 			job_refuse(srv, "it is the backup of a closed cluster, "
 			    "and this cluster admits requests without a token; "
 			    "run \"discoctl secure -to=closed\" first, or "
+			    "set acl.default_policy to \"deny\", or "
 			    "start a new server with -restore");
 		else if (!job_amend(srv))
 			job_refuse(srv, "it would allow another ACL bootstrap; "
