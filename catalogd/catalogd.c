@@ -48,6 +48,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/net/capacity.h"
+#include "common/privsep/apply_mark.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
 #include "common/snapshot/log_outline.h"
@@ -932,6 +933,7 @@ main(int argc, char **argv)
 	struct catalogd		 c = { .dns = &dns };
 
 	crash_init("catalogd");
+	apply_mark_attach();
 	libcrypto_init();
 	if (argc > 1 && (strcmp(argv[1], "-save") == 0 ||
 	    strcmp(argv[1], "-salvage") == 0))

@@ -40,12 +40,12 @@ confine(const char *dir, const char *user, char *err, size_t errlen)
 int
 save_main(int argc, char **argv)
 {
-	const char	*dir, *user = argc > 3 ? argv[3] : NULL;
+	const char	*dir, *user = argc > 4 ? argv[4] : NULL;
 	char		 err[1024], *log = NULL, *shown;
 	struct ev	*ev;
 	int		 rc = -1;
 
-	if (argc < 3)
+	if (argc < 4)
 		return 1;
 	log_set_level(LOG_L_ERR);
 	sandbox_no_ring();
@@ -54,7 +54,8 @@ save_main(int argc, char **argv)
 	if ((dir = confine(argv[2], user, err, sizeof(err))) != NULL) {
 		xasprintf(&log, "%s/raft", dir);
 		rc = server_save(ev, log, shown,
-		    strcmp(argv[1], "-salvage") == 0, OUT_FD, err, sizeof(err));
+		    strcmp(argv[1], "-salvage") == 0,
+		    strtoull(argv[3], NULL, 10), OUT_FD, err, sizeof(err));
 	}
 	if (rc == -1 || err[0] != '\0')
 		fprintf(stderr, "discod: save: %s\n", err);

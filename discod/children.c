@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
-#include "common/base/file.h"
 #include "common/privsep/account.h"
+#include "common/privsep/apply_mark.h"
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -164,7 +164,7 @@ exec_kid(struct kid *k, const char *path, int link)
 		(void)fcntl(link, F_SETFD, 0);
 	else if (dup2(link, CHILD_FD) == -1)
 		_exit(126);
-	(void)fd_close_range(CHILD_FD + 1, ~0u, false);
+	apply_mark_pass(k->apply_mark);
 	for (sig = 1; sig < NSIG; sig++)
 		(void)signal(sig, SIG_DFL);
 	sigemptyset(&none);
@@ -186,6 +186,7 @@ fork_kid(struct kid *k, int *link)
 		return -1;
 	}
 	path = program_path(k->parent->bin_dir, proc_name(k->proc));
+	k->apply_mark = k->proc == PROC_CATALOGD ? apply_mark_open() : -1;
 	if ((k->pid = fork()) == 0)
 		exec_kid(k, path, sv[1]);
 	free(path);
@@ -193,6 +194,8 @@ fork_kid(struct kid *k, int *link)
 	if (k->pid == -1) {
 		log_warn("%s: cannot fork", k->name);
 		close(sv[0]);
+		if (k->apply_mark != -1)
+			close(k->apply_mark);
 		k->pid = 0;
 		return -1;
 	}
@@ -646,15 +649,15 @@ how_ended(const struct kid *k, int status, char *buf, size_t len)
 }
 
 static void
-died_at_start(struct kid *k, const char *how)
+died_at_start(struct kid *k, const char *how, const char *entry)
 {
 	struct parent	*p = k->parent;
-	char		 text[700];
+	char		 text[900];
 	const char	*last = sink_last(k->sink);
 
 	(void)snprintf(text, sizeof(text),
-	    "%s: exited before it was ready: %s%s%s", k->name, how,
-	    *last != '\0' ? ": " : "", last);
+	    "%s: exited before it was ready: %s%s%s%s", k->name, how,
+	    *last != '\0' ? ": " : "", last, entry);
 	log_errorx("%s", text);
 	if (sinks_avoid_stderr(p))
 		fprintf(stderr, "discod: %s\n", text);
@@ -663,7 +666,7 @@ died_at_start(struct kid *k, const char *how)
 }
 
 static void
-died(struct kid *k, const char *how)
+died(struct kid *k, const char *how, const char *entry)
 {
 	uint64_t	lived_ms, wait_ms;
 	char		when[48] = "now";
@@ -678,9 +681,9 @@ died(struct kid *k, const char *how)
 		    (unsigned long long)wait_ms);
 	k->restarts++;
 	set_state(k, KID_DOWN);
-	log_errorx("%s: pid %ld exited after %llu ms: %s%s%s; restarting it %s",
-	    k->name, (long)k->pid, (unsigned long long)lived_ms, how,
-	    *last != '\0' ? ": " : "", last, when);
+	log_errorx("%s: pid %ld exited after %llu ms: %s%s%s%s; restarting "
+	    "it %s", k->name, (long)k->pid, (unsigned long long)lived_ms, how,
+	    *last != '\0' ? ": " : "", last, entry, when);
 	free(k->last_end);
 	if (k->killed)
 		xasprintf(&k->last_end, "killed by discod: %s", k->kill_reason);
@@ -688,7 +691,7 @@ died(struct kid *k, const char *how)
 		xasprintf(&k->last_end, "%s%s%s", how,
 		    *last != '\0' ? ": " : "", last);
 	condition_set(CONDITION_DAEMON_RESTARTED, k->name,
-	    "Process %ld ended with: %s.", (long)k->pid, k->last_end);
+	    "Process %ld ended with: %s%s.", (long)k->pid, k->last_end, entry);
 	k->pid = 0;
 	ev_timer_set(k->timer, wait_ms);
 }
@@ -725,7 +728,7 @@ static void
 on_exit_of(struct kid *k, int status)
 {
 	struct parent	*p = k->parent;
-	char		 how[192];
+	char		 how[192], entry[APPLY_MARK_TEXT_MAX];
 	bool		 planned = k->proc == PROC_CATALOGD &&
 			    WIFEXITED(status) &&
 			    WEXITSTATUS(status) == PROC_EXIT_RESTART;
@@ -735,6 +738,8 @@ on_exit_of(struct kid *k, int status)
 	k->ipc = NULL;
 	ev_timer_stop(k->timer);
 	how_ended(k, status, how, sizeof(how));
+	apply_mark_close(k->apply_mark, entry);
+	k->apply_mark = -1;
 	switch (p->phase) {
 	case SUITE_STARTING:
 		/* A rescue of lost writes can end before all daemons are ready. */
@@ -744,13 +749,13 @@ on_exit_of(struct kid *k, int status)
 		}
 		set_state(k, KID_OFF);
 		k->pid = 0;
-		died_at_start(k, how);
+		died_at_start(k, how, entry);
 		return;
 	case SUITE_RUNNING:
 		if (k->renewed || planned)
 			ended_to_start(k);
 		else
-			died(k, how);
+			died(k, how, entry);
 		return;
 	case SUITE_LEAVING:
 	case SUITE_DRAINING:
@@ -814,6 +819,7 @@ kids_init(struct parent *p, const struct kid_hooks *hooks)
 	for (i = 0; i < p->nkids; i++) {
 		k = &p->kids[i];
 		k->parent = p;
+		k->apply_mark = -1;
 		k->proc = i < PROC_MAX ? (enum proc)i : PROC_DNSD;
 		k->worker = i < PROC_MAX ? 0 : (unsigned)(i - PROC_MAX) + 1;
 		(void)proc_worker_name(k->proc, k->worker, k->name);

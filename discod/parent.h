@@ -64,6 +64,7 @@ struct kid {
 	char		 name[PROC_NAME_MAX];	/* "dnsd.2" */
 	enum kid_state	 state;
 	pid_t		 pid;		/* 0: no process */
+	int		 apply_mark;	/* of the process, or -1 */
 	struct ipc	*ipc;		/* NULL while there is no link */
 	struct sink	*sink;		/* where its lines go */
 	struct ev_timer	*timer;		/* DOWN: restart; else: time to kill */

@@ -12,11 +12,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/base/file.h"
 #include "common/base/output_stream.h"
 #include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/privsep/account.h"
+#include "common/privsep/apply_mark.h"
 #include "discod/config/data_dir.h"
 #include "discod/programs.h"
 #include "discod/save.h"
@@ -54,25 +54,33 @@ static bool
 run_catalogd(struct parent *p, int out)
 {
 	char		*path, *dir, *user;
-	int		 status = -1;
+	char		 before[24], entry[APPLY_MARK_TEXT_MAX];
+	int		 status = -1, mark = apply_mark_open();
 	pid_t		 pid;
 
 	path = program_path(p->bin_dir, proc_name(PROC_CATALOGD));
 	xasprintf(&dir, "%s/%s", p->cfg.data_dir, dirs_name(PROC_CATALOGD));
 	user = p->as_root ? reader_of(dir) : NULL;
+	(void)snprintf(before, sizeof(before), "%llu",
+	    (unsigned long long)p->cfg.save_before);
 	if ((pid = fork()) == 0) {
 		if (out == OUT_FD ? fcntl(out, F_SETFD, 0) == -1 :
 		    dup2(out, OUT_FD) == -1)
 			_exit(126);
-		(void)fd_close_range(OUT_FD + 1, ~0u, false);
+		apply_mark_pass(mark);
 		execl(path, proc_name(PROC_CATALOGD),
-		    p->cfg.salvage ? "-salvage" : "-save", dir, user,
+		    p->cfg.salvage ? "-salvage" : "-save", dir, before, user,
 		    (char *)NULL);
 		_exit(126);
 	}
 	while (pid != -1 && waitpid(pid, &status, 0) == -1 && errno == EINTR)
 		;
-	if (pid == -1 || WIFSIGNALED(status) || WEXITSTATUS(status) == 126)
+	apply_mark_close(mark, entry);
+	if (entry[0] != '\0')
+		fprintf(stderr, "discod: save: catalogd has died%s; to save the "
+		    "state before that entry, add -before with its index\n",
+		    entry);
+	else if (pid == -1 || WIFSIGNALED(status) || WEXITSTATUS(status) == 126)
 		fprintf(stderr,
 		    "discod: save: %s could not be run, or was killed\n", path);
 	free(path);

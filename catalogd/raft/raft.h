@@ -132,10 +132,12 @@ struct replica *replica_start(struct ev *, const struct replica_conf *,
  * Restores and applies what a stopped server has in that directory, which stays
  * as it is, with those two of the ops.  Returns the last index, and its term; 0
  * and err.  With salvage, a damaged log is read up to the damage, and err then
- * says what is lost.  After any other success, err is empty.
+ * says what is lost.  The same holds for the entries from `before` on, unless
+ * that is 0.  After any other success, err is empty.
  */
 uint64_t replica_look(const char *dir, const char *shown, bool salvage,
-    const struct replica_ops *, uint64_t *term, char *err, size_t errlen);
+    uint64_t before, const struct replica_ops *, uint64_t *term, char *err,
+    size_t errlen);
 /* Writes what was proposed and ends; no proposal is answered any more. */
 void replica_free(struct replica *);
 

@@ -17,13 +17,18 @@
 
 static uint64_t
 carry_out(const struct disk_found *f, const struct replica_ops *ops,
-    uint64_t *term, const char **why)
+    uint64_t before, uint64_t *term, const char **why)
 {
 	const struct log_entry *e;
 	uint64_t index = 0;
 	/* A failed recovery must not make this log look more recent. */
 	size_t i, n = f->n - (recover_last_entry(f) != NULL);
 
+	if (f->has_snapshot && before != 0 && before <= f->snapshot.index) {
+		*why = "the entry of -before is already part of a snapshot; "
+		    "use another server's data, or an earlier backup";
+		return 0;
+	}
 	if (f->has_snapshot) {
 		if (ops->restore(f->snapshot.index, f->snapshot.data,
 		    f->snapshot.data_len, why, ops->arg) == -1)
@@ -31,7 +36,7 @@ carry_out(const struct disk_found *f, const struct replica_ops *ops,
 		index = f->snapshot.index;
 		*term = f->snapshot.term;
 	}
-	for (i = 0; i < n; i++) {
+	for (i = 0; i < n && f->entry[i].index != before; i++) {
 		e = &f->entry[i];
 		ops->apply(e->index, e->p, e->type == RAFT_COMMAND ? e->len :
 		    0, NULL, ops->arg);
@@ -41,8 +46,21 @@ carry_out(const struct disk_found *f, const struct replica_ops *ops,
 	return index;
 }
 
+/* Appends to the text what a backup that ends at the index leaves out. */
+static void
+describe_rest(const struct disk_found *f, uint64_t index, char *text, size_t max)
+{
+	size_t len = strlen(text);
+	uint64_t last = f->n > 0 ? f->entry[f->n - 1].index : index;
+
+	(void)snprintf(text + len, max - len, "%sthe backup ends with Raft log "
+	    "entry %llu; later entries left out by -before: %llu",
+	    len > 0 ? "; " : "", (unsigned long long)index,
+	    (unsigned long long)(last - index));
+}
+
 uint64_t
-replica_look(const char *dir, const char *shown, bool salvage,
+replica_look(const char *dir, const char *shown, bool salvage, uint64_t before,
     const struct replica_ops *ops, uint64_t *term, char *err, size_t errlen)
 {
 	const char *why = "the directory contains no Raft log";
@@ -63,8 +81,10 @@ replica_look(const char *dir, const char *shown, bool salvage,
 		salvage_read(dir, &found, err + len, errlen - len);
 		why = "nothing precedes the damage; use an earlier backup";
 	}
-	if ((index = carry_out(&found, ops, term, &why)) == 0)
+	if ((index = carry_out(&found, ops, before, term, &why)) == 0)
 		snprintf(err, errlen, "%s: %s", shown, why);
+	else if (before != 0)
+		describe_rest(&found, index, err, errlen);
 	disk_found_clear(&found);
 	disk_close(d);
 	return index;

@@ -13,7 +13,7 @@
 
 int
 server_save(struct ev *ev, const char *dir, const char *shown, bool salvage,
-    int fd, char *err, size_t errlen)
+    uint64_t before, int fd, char *err, size_t errlen)
 {
 	struct conf_agent agent = { 0 };
 	struct conf_catalog conf = { 0 };
@@ -26,7 +26,8 @@ server_save(struct ev *ev, const char *dir, const char *shown, bool salvage,
 	struct wbuf state;
 	int rc = -1;
 
-	index = replica_look(dir, shown, salvage, &ops, &term, err, errlen);
+	index = replica_look(dir, shown, salvage, before, &ops, &term, err,
+	    errlen);
 	if (index != 0) {
 		wb_init(&state, 0);
 		snapshot_archive(srv, term, index, &m, &state);

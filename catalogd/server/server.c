@@ -61,6 +61,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/apply_mark.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "common/types/errors.h"
@@ -90,11 +91,10 @@ static const struct server_upcalls upcalls = {
 
 /* ---- the log's side ---- */
 
-void
-server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
-    void *arg)
+static void
+apply_entry(struct server *srv, uint64_t index, const uint8_t *entry, size_t len,
+    void *tag)
 {
-	struct server *srv = arg;
 	struct store_answer a;
 	struct changes ch;
 	struct reply r = { 0 };
@@ -102,8 +102,6 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	uint8_t brief[16];
 	size_t i;
 
-	if (len == 0)
-		return;
 	claims_applied(srv, entry[0]);
 	if (snapshot_apply(srv, index, entry, len))
 		return;
@@ -162,6 +160,17 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	else if (r.error == NULL)
 		rows_judge_answer(tag, &r);
 	call_end(tag, &r);
+}
+
+void
+server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
+    void *arg)
+{
+	if (len == 0)
+		return;
+	apply_mark_set(index, entry[0]);
+	apply_entry(arg, index, entry, len, tag);
+	apply_mark_set(0, 0);
 }
 
 static void

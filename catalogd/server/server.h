@@ -101,9 +101,9 @@ void server_apply(uint64_t index, const uint8_t *, size_t, void *tag,
 /*
  * Writes an archive of a stopped server's log in dir to fd, and verifies it.
  * shown is the name of dir in messages.  Returns 0, or -1 with one in err.
- * After success, err is empty or says what salvage has left out.
+ * After success, err is empty or says what is left out; see replica_look().
  */
 int server_save(struct ev *, const char *dir, const char *shown, bool salvage,
-    int fd, char *err, size_t errlen);
+    uint64_t before, int fd, char *err, size_t errlen);
 
 #endif

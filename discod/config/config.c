@@ -460,6 +460,7 @@ load_save(const struct flags *f, const char *cwd, struct config *c,
 	c->data_dir = path_absolute(cwd, v_str(c->values, KEY_DATA_DIR));
 	c->save = xstrdup(f->save);
 	c->salvage = f->salvage;
+	c->save_before = f->save_before;
 	c->sandbox = config_sandbox_policy(c->values, f->as_consul);
 	if (p->line.n == 0 && c->data_dir == NULL)
 		problem(p, NULL, "-save requires the server's -data-dir, or a "

@@ -62,6 +62,7 @@ struct config {
 	char			*data_dir;	/* NULL with -dev */
 	char			*save;		/* with CONFIG_SAVE */
 	bool			 salvage;	/* the same */
+	uint64_t		 save_before;	/* the same; 0: all */
 	char			*ticket;	/* config_load_ticket() */
 	char			*enrolled_path;	/* config_load_identity() */
 	bool			 secured;	/* they are there */

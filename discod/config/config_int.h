@@ -229,6 +229,7 @@ struct flags {
 	struct strs	 hcl;		/* texts of -hcl */
 	char		*save;		/* of -save */
 	bool		 salvage;
+	uint64_t	 save_before;
 	char		*ticket;	/* of -ticket */
 	/* what was given for keys: name, key, text */
 	struct flag_value { const char *name; enum key key; char *text; }

@@ -2,6 +2,8 @@
  * The command line: flags of discod and of `consul agent`, one or two dashes,
  * "=" or a space.  One list gives names, keys and the text of -h.
  */
+#include <bsd/stdlib.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -148,7 +150,7 @@
 enum special {
 	SP_CONFIG, SP_FORMAT, SP_HCL, SP_DEV, SP_SERVICE, SP_CHECK, SP_SAVE,
 	SP_PREPARE, SP_TICKET, SP_ENVIRONMENT, SP_VALIDATE, SP_HELP, SP_VERSION,
-	SP_SALVAGE
+	SP_SALVAGE, SP_BEFORE
 };
 
 /*	name, argument with a space before it, what, help */
@@ -180,6 +182,8 @@ enum special {
 	    "and exit")							\
 	F("salvage", "", SALVAGE,					\
 	    "with -save, keep what precedes the damage in a Raft log")	\
+	F("before", " index", BEFORE,					\
+	    "with -save, leave out this Raft log entry and all later ones") \
 	F("ticket", " line|file|-", TICKET,				\
 	    "join a secure cluster with a join token from discoctl ticket") \
 	F("h", "", HELP, "print this help and exit")			\
@@ -326,6 +330,12 @@ do_special(struct flags *f, const struct arg *a, const char *cwd,
 	case SP_SALVAGE:
 		f->salvage = on;
 		break;
+	case SP_BEFORE:
+		f->save_before = (uint64_t)strtonum(a->text, 2, INT64_MAX, NULL);
+		if (f->save_before == 0)
+			problem(p, NULL, "-before: requires the index of a Raft "
+			    "log entry, which is 2 or higher");
+		break;
 	case SP_TICKET:
 		str_set(&f->ticket, a->text);
 		break;
@@ -381,6 +391,8 @@ flags_parse(struct flags *f, int argc, char **argv, const char *cwd,
 	}
 	if (f->salvage && f->what != FLAGS_SAVE)
 		problem(p, NULL, "-salvage: requires -save");
+	if (f->save_before != 0 && f->what != FLAGS_SAVE)
+		problem(p, NULL, "-before: requires -save");
 }
 
 void
