@@ -22,10 +22,12 @@
 #include "catalogd/server/rpc/lease_check.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/shared_checks.h"
+#include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/store/store_shared.h"
 #include "common/base/duration.h"
 #include "common/model/definition.h"
 #include "common/model/shared.h"
+#include "common/types/errors.h"
 #include "common/types/names.h"
 
 /* ---- from a request to its entry ---- */
@@ -304,6 +306,11 @@ shared_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	struct shared_change		 change = { 0 };
 	struct shared_response		 response = { 0 };
 
+	/* The restore would undo the write.  Agents retry after this error. */
+	if (server_is_restoring(srv)) {
+		r->later = ERR_NO_LEADER;
+		return;
+	}
 	response.found = plan(srv, q, &change);
 	if (change.registration != NULL)
 		str_set(&response.obstacle,

@@ -66,6 +66,7 @@ struct part {
 /* A restore that the leader puts into the log. */
 struct job {
 	uint64_t	 id, meta_index;
+	uint64_t	 barrier;	/* No earlier write has a higher index. */
 	struct wbuf	 state;
 	struct store	*scratch;	/* while it is looked at, */
 	struct state_check *check;
@@ -127,6 +128,7 @@ job_end(struct server *srv, const char *error)
 	void *arg = j->arg;
 
 	job_free(srv);
+	calls_requeue(srv, CALL_HELD);
 	if (fn != NULL)
 		fn(error, arg);
 }
@@ -432,6 +434,9 @@ job_begin(struct server *srv)
 	struct job *j = srv->snapshot->job;
 	struct wbuf w;
 
+	j->minimum = (unsigned)store_level(j->scratch)->minimum;
+	if (j->state.len > ARCHIVE_STATE_OLD_MAX && j->minimum < LARGE_MINOR)
+		j->minimum = LARGE_MINOR;
 	if (!job_claim_level(srv))
 		return;
 	state_check_free(j->check);
@@ -470,17 +475,20 @@ on_look(void *arg)
 {
 	struct server *srv = arg;
 	struct job *j = srv->snapshot->job;
+	struct replica_stats st;
 	char err[512];
 
+	/* job_amend() must see the shared registrations that were under way. */
+	replica_stats(srv->replica, &st);
+	if (st.pending > 0 && st.applied < j->barrier) {
+		ev_timer_set(j->look, NEXT_TURN_MS);
+		return;
+	}
 	switch (state_check_some(j->check, &j->meta_index, err, sizeof(err))) {
 	case 1:
 		ev_timer_set(j->look, NEXT_TURN_MS);
 		break;
 	case 0:
-		j->minimum = (unsigned)store_level(j->scratch)->minimum;
-		if (j->state.len > ARCHIVE_STATE_OLD_MAX &&
-		    j->minimum < LARGE_MINOR)
-			j->minimum = LARGE_MINOR;
 		if (phase_would_expose(srv, j->scratch))
 			job_refuse(srv, "it is the backup of a closed cluster, "
 			    "and this cluster admits requests without a token; "
@@ -490,6 +498,10 @@ on_look(void *arg)
 		else if (!job_amend(srv))
 			job_refuse(srv, "it would allow another ACL bootstrap; "
 			    "start a new server with -restore");
+		else if (j->state.len > ARCHIVE_STATE_MAX)
+			job_refuse(srv, "it is too large together with this "
+			    "cluster's shared instances; start a new server "
+			    "with -restore");
 		else
 			job_begin(srv);
 		break;
@@ -502,6 +514,7 @@ void
 server_restore(struct server *srv, uint64_t meta_index, const uint8_t *state,
     size_t len, const char *by, server_restored_fn *fn, void *arg)
 {
+	struct replica_stats st;
 	struct job *j;
 
 	if (srv->snapshot->job != NULL) {
@@ -511,6 +524,8 @@ server_restore(struct server *srv, uint64_t meta_index, const uint8_t *state,
 	j = srv->snapshot->job = xcalloc(1, sizeof(*j));
 	j->id = rng_next(&srv->rng) | 1;
 	j->meta_index = meta_index;
+	replica_stats(srv->replica, &st);
+	j->barrier = st.last_index + st.pending;
 	j->by = xstrdup(by);
 	wb_init(&j->state, 0);
 	wb_bytes(&j->state, state, len);
@@ -522,6 +537,12 @@ server_restore(struct server *srv, uint64_t meta_index, const uint8_t *state,
 	ev_timer_set(j->look, 0);
 	j->fn = fn;
 	j->arg = arg;
+}
+
+bool
+server_is_restoring(const struct server *srv)
+{
+	return srv->snapshot->job != NULL;
 }
 
 void
