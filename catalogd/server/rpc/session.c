@@ -22,6 +22,7 @@
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/store/store_lock_delay.h"
+#include "catalogd/store/store_shared.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -374,6 +375,37 @@ id_fits(const char *id, struct reply *r)
 	return bad == NULL;
 }
 
+/* The error begins as the store's does, and names only what the caller may read. */
+static void
+refuse_shared_check(const struct server *srv, const char *node, const char *id,
+    struct reply *r)
+{
+	const struct shared_check *c = store_shared_check(srv->store, id);
+
+	if (r->error != NULL || c == NULL ||
+	    store_check(srv->store, node, id) != NULL || (r->acl != NULL &&
+	    !acl_allows(r->acl, ACL_SERVICE, MAY_READ, c->row->service_name)))
+		return;
+	reply_error(r, "Missing check '%s' registration: the check belongs to a "
+	    "shared instance, so a session on an agent's node cannot be bound "
+	    "to it; use a session with a TTL, or create it with "
+	    "{\"Node\":\"%s\",\"NodeChecks\":[],"
+	    "\"ServiceChecks\":[{\"ID\":\"%s\"}]}", id, c->row->node, id);
+}
+
+/* Returns false with an error if a check is shared, and on another node. */
+static bool
+checks_fit(const struct server *srv, const struct session *x, struct reply *r)
+{
+	for (size_t i = 0; i < x->checks.n; i++)
+		refuse_shared_check(srv, x->node, x->checks.item[i], r);
+	for (size_t i = 0; i < x->node_checks.n; i++)
+		refuse_shared_check(srv, x->node, x->node_checks.item[i], r);
+	for (size_t i = 0; i < x->service_checks.n; i++)
+		refuse_shared_check(srv, x->node, x->service_checks.item[i].id, r);
+	return r->error == NULL;
+}
+
 static void
 session_apply_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
@@ -398,7 +430,7 @@ session_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		check_ttl(srv, x->ttl, r);
 	if (r->error != NULL || (!create && !id_fits(x->id, r)))
 		return;
-	if (create && !quota_session(srv, x, r))
+	if (create && (!checks_fit(srv, x, r) || !quota_session(srv, x, r)))
 		return;
 	if (behavior[0] == '\0')
 		str_set(&x->behavior, "release");
