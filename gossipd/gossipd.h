@@ -45,8 +45,8 @@ struct joins;
 struct reunion;
 
 /* Log lines limited to one a minute for each address. */
-enum say { SAY_SEND, SAY_DROP, SAY_FULL, SAY_STREAM, SAY_CLASH,
-	SAY_HEARD, SAY_FOREIGN };
+enum say { SAY_DROP, SAY_FULL, SAY_STREAM, SAY_CLASH, SAY_HEARD,
+	SAY_FOREIGN };
 #define SAY_NS (60 * NS_PER_S)
 struct said_of { uint64_t hash, until; };
 

@@ -18,9 +18,12 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/swim/hub.h"
 
 #define UDP_BATCH	8
 #define TURN_NS		(4 * NS_PER_MS)	/* then other events run */
+/* A spoke may have no route to the other spokes, so it warns less often. */
+#define SPOKE_SAY_NS	(3600 * NS_PER_S)
 
 struct udp {
 	struct ev_io		*io;
@@ -30,6 +33,8 @@ struct udp {
 	struct iovec		 iov[UDP_BATCH];
 	struct sockaddr_storage	 from[UDP_BATCH];
 	uint8_t			*buf;		/* unused pages are free */
+	uint64_t		 send_errors;
+	uint64_t		 quiet_ns;	/* no warning about them before */
 };
 
 struct arrival { struct pool *p; struct gaddr from; uint64_t now; };
@@ -118,6 +123,24 @@ udp_nonce(const struct pool *p, uint8_t nonce[CRYPT_NONCE])
 		arc4random_buf(nonce, CRYPT_NONCE);
 }
 
+/* One missing route affects many addresses, so they share one warning. */
+static void
+log_send_error(struct pool *p, const struct sockaddr_storage *to, int error)
+{
+	struct udp	*u = p->udp;
+	uint64_t	 now = gossipd_now();
+	char		 text[ADDR_TEXT_MAX];
+
+	u->send_errors++;
+	if (now < u->quiet_ns)
+		return;
+	u->quiet_ns = now +
+	    (hub_is_spoke(serf_swim(p->serf)) ? SPOKE_SAY_NS : SAY_NS);
+	log_warnx("%scannot send UDP to %s: %s (%llu packets to all members so "
+	    "far)", p->prefix, addr_text(to, text, sizeof(text)),
+	    strerror(error), (unsigned long long)u->send_errors);
+}
+
 void
 udp_send(struct pool *p, const struct gaddr *to, bool crc, const uint8_t *m,
     size_t n)
@@ -125,7 +148,6 @@ udp_send(struct pool *p, const struct gaddr *to, bool crc, const uint8_t *m,
 	struct udp		*u = p->udp;
 	struct sockaddr_storage	 ss;
 	uint8_t			 nonce[CRYPT_NONCE];
-	char			 text[ADDR_TEXT_MAX];
 
 	if (gaddr_to_sockaddr(to, &ss) == -1 || to->port == 0)
 		return;
@@ -140,10 +162,8 @@ udp_send(struct pool *p, const struct gaddr *to, bool crc, const uint8_t *m,
 	    (struct sockaddr *)&ss, addr_len(&ss)) != -1)
 		return;
 	/* With a full queue the packet is lost; other errors are logged. */
-	if (errno != EAGAIN && errno != ENOBUFS &&
-	    pool_take_line(p, SAY_SEND, to))
-		log_warn("%scannot send UDP to %s", p->prefix,
-		    addr_text(&ss, text, sizeof(text)));
+	if (errno != EAGAIN && errno != ENOBUFS)
+		log_send_error(p, &ss, errno);
 }
 
 void

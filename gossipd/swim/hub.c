@@ -102,6 +102,15 @@ hub_member_changed(struct swim *s, const struct sview *v)
 		hub_member_removed(s, v->id->num);
 }
 
+/* A client that starts during an outage has no server in its table. */
+void
+hub_heard_of_failed(struct swim *s, struct span meta)
+{
+	if (s->hubs->n == 0 && !s->hubs->is_server &&
+	    tag_is(meta, "role", "consul") && tag_has(meta, TAG_RELAY))
+		s->hubs->server_tagged = true;
+}
+
 /* The failed hubs are a spoke's only way back into the pool. */
 bool
 hub_keeps(const struct swim *s, const struct sview *v)
@@ -257,16 +266,20 @@ hub_retransmits(const struct swim *s)
 /*
  * Only a hub can know that a member is dead, and even a hub may have been cut
  * off.  So the member must also have had the time to refute a suspicion.
+ * Without a hub, a spoke believes only the death of a member that it reaches,
+ * because no other could refute it.
  */
 bool
 hub_doubts_death(const struct swim *s, uint64_t now, const struct ml_claim *c)
 {
 	const struct sview	*v;
 
-	if (!hub_rules_apply(s) || hub_count(s) == 0 ||
-	    span_same(c->node, c->from) ||
+	if (!hub_rules_apply(s) || span_same(c->node, c->from) ||
 	    (v = swim_view(s, c->node)) == NULL || v->id == s->self)
 		return false;
+	if (hub_count(s) == 0)
+		return hub_is_between(s, v->id->num) &&
+		    !reach_is_direct(s, v->id->num);
 	return !is_server(s, idents_find(s->idents, c->from)) ||
 	    v->state != SWIM_SUSPECT || v->inc != c->inc ||
 	    swim_age_ms(v, now) * NS_PER_MS < swim_suspicion_min(

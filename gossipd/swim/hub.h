@@ -23,6 +23,8 @@ struct hubs *hubs_new(void);
 /* Updates the list after a member has joined, left, or changed its tags. */
 void hub_member_changed(struct swim *, const struct sview *);
 void hub_member_removed(struct swim *, uint32_t num);
+/* Takes the tags of a member that a state exchange lists as suspect or dead. */
+void hub_heard_of_failed(struct swim *, struct span meta);
 /* Returns true if this failed member must stay in the table. */
 bool hub_keeps(const struct swim *, const struct sview *);
 

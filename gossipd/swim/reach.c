@@ -7,7 +7,12 @@
 #include "gossipd/swim/swim_int.h"
 
 #define RECENT		120	/* for which an observation counts */
-#define FLAP_ACCUSATIONS 4	/* one fewer if the cause is known */
+#define FLAP_ACCUSATIONS 4	/* if the member has also failed */
+/*
+ * Fewer suffice if this node has reached the member for another.  A failure then
+ * only counts as one more, because this node usually hears the refutation.
+ */
+#define FLAP_MISSED	3
 #define RELAYED_STREAK	2	/* a single relayed reply may be packet loss */
 /*
  * A hub has a leaky bucket for each member.  It fills if hubs relay more than
@@ -174,6 +179,7 @@ reach_report(const struct swim *s, uint32_t num)
 	const struct record	*x;
 	uint32_t		 now = s->reach->now;
 	bool			 up = v != NULL && v->state != SWIM_DEAD;
+	bool			 failed;
 
 	if (num >= s->reach->n)
 		return out;
@@ -188,7 +194,10 @@ reach_report(const struct swim *s, uint32_t num)
 		out.missed_by = by->id;
 	out.unreachable = up && now < x->blocked_until;
 	out.accusations = now < x->accused_until ? x->accusations : 0;
-	out.flapping = now < x->failed_until &&
-	    out.accusations + (out.missed_by != NULL) >= FLAP_ACCUSATIONS;
+	failed = now < x->failed_until;
+	if (out.missed_by != NULL)
+		out.flapping = out.accusations + failed >= FLAP_MISSED;
+	else
+		out.flapping = failed && out.accusations >= FLAP_ACCUSATIONS;
 	return out;
 }

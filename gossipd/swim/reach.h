@@ -15,7 +15,7 @@ struct reach_report {
 	/* A member that needed this node to reach it; borrowed, or NULL. */
 	const struct ident	*missed_by;
 	unsigned		 accusations;	/* recent ones */
-	bool			 flapping;	/* several, and it has failed */
+	bool			 flapping;	/* It keeps being accused. */
 	bool			 unreachable;	/* from here, but it runs */
 	/* With the rules of hub.h, only this is reported. */
 	bool			 through_hubs;

@@ -178,6 +178,7 @@ merge_one(struct swim *s, uint64_t now, struct swim_said *a)
 		 */
 		c.from = ident_name_span(s->self);
 		swim_suspect(s, now, &c, "according to a state exchange");
+		hub_heard_of_failed(s, a->meta);
 		break;
 	}
 }

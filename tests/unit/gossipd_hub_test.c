@@ -165,6 +165,60 @@ START_TEST(without_servers_a_team_notices_only_its_own_deaths)
 }
 END_TEST
 
+START_TEST(without_servers_a_teammate_cannot_report_another_team_as_dead)
+{
+	cluster(7, 2, true);
+	cut_server(true);
+	mesh_run(&m, 60000);
+	claim(1, ML_DEAD, 2, 3);
+	mesh_run(&m, 300000);
+	cut_server(false);
+	mesh_run(&m, 90000);
+	/* That is the server. */
+	ck_assert_uint_eq(m.node[1].events[SERF_FAILED], 1);
+	ck_assert_int_eq(mesh_state(&m.node[1], &m.node[2]), SWIM_ALIVE);
+	mesh_free(&m);
+}
+END_TEST
+
+START_TEST(a_client_that_restarts_without_servers_keeps_the_other_teams)
+{
+	cluster(9, 2, true);
+	cut_server(true);
+	mesh_run(&m, 120000);
+	mesh_stop(&m.node[3]);
+	ck_assert_ptr_null(mesh_exchange(mesh_start(&m, &m.node[3]), &m.node[1],
+	    true));
+	mesh_run(&m, 300000);
+	for (int i = 1; i < m.n; i++)
+		ck_assert_uint_eq(serf_count(m.node[i].serf, MEMBER_ALIVE), 8);
+	cut_server(false);
+	mesh_run(&m, 90000);
+	for (int i = 0; i < m.n; i++)
+		ck_assert_uint_eq(serf_count(m.node[i].serf, MEMBER_ALIVE), 9);
+	mesh_free(&m);
+}
+END_TEST
+
+/* The server hears of only some accusations, and refutations prevent most deaths. */
+START_TEST(the_server_always_has_the_cause_while_clients_are_separated)
+{
+	for (int n = 10; n <= MESH_MAX; n++) {
+		cluster(n, n, false);
+		for (int round = 0; round < 5; round++) {
+			bool	named = false;
+
+			for (int i = 1; i < n; i++)
+				named |= report(0, i).flapping &&
+				    report(0, i).missed_by != NULL;
+			ck_assert_msg(named, "%d nodes, round %d", n, round);
+			mesh_run(&m, 20000);
+		}
+		mesh_free(&m);
+	}
+}
+END_TEST
+
 START_TEST(unreachable_members_are_reported_until_the_port_opens)
 {
 	cluster(5, 2, false);
@@ -241,6 +295,9 @@ UNIT_MAIN("gossipd_hub",
     a_hub_repeats_a_refutation_that_a_spoke_has_missed,
     a_hub_has_room_for_the_requests_of_all_spokes,
     without_servers_a_team_notices_only_its_own_deaths,
+    without_servers_a_teammate_cannot_report_another_team_as_dead,
+    a_client_that_restarts_without_servers_keeps_the_other_teams,
+    the_server_always_has_the_cause_while_clients_are_separated,
     unreachable_members_are_reported_until_the_port_opens,
     a_member_that_keeps_returning_is_reported_for_a_while,
     a_restart_during_a_probe_is_no_sign_of_a_firewall,
