@@ -67,6 +67,8 @@ on_conf_done(struct child *c, bool first, void *arg)
 	    nets_set(&k->external.net.allow, &k->conf.allow_targets) == -1)
 		fatalx("check_allow_targets contains an invalid network");
 	trust_configure(k->prober.net.trust, &k->conf.tls);
+	trust_extend(k->external.net.trust, k->conf.tls.ca);
+	str_set(&k->external.agent_name, k->conf.agent_name);
 	if (k->conf.tls.key != NULL)
 		explicit_bzero(k->conf.tls.key, strlen(k->conf.tls.key));
 }
@@ -96,6 +98,7 @@ stop_external(struct checkd *k)
 {
 	checks_free(k->external_checks);
 	scripts_free(k->external.scripts);
+	free(k->external.agent_name);
 	trust_free(k->external.net.trust);
 	nets_clear(&k->external.net.allow);
 }

@@ -30,10 +30,14 @@ probe_timeout_ms(const struct msg_check *c)
 struct secure_options
 probe_tls(const struct prober *pr, const struct msg_check *c, enum alpn alpn)
 {
+	const char	*agent = !pr->net.external || c->agent_ca ?
+			    pr->agent_name : NULL;
+
 	return (struct secure_options){
 		.server_name = c->tls_server_name,
-		.alias = str_or(c->tls_server_name, pr->agent_name),
+		.alias = str_or(c->tls_server_name, agent),
 		.skip_verify = c->tls_skip_verify,
+		.agent_ca = c->agent_ca,
 		.alpn = alpn
 	};
 }

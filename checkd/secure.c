@@ -25,6 +25,8 @@ struct secure {
 	char		*name, *alias;	/* the certificate must have one */
 	enum alpn	 alpn;
 	bool		 skip_verify, up, alpn_refused;
+	bool		 agent_ca;
+	bool		 withheld;	/* The peer asked for a certificate. */
 	int		 rc;		/* of the last step, for the library */
 	unsigned	 reads;		/* from the socket, in this step */
 };
@@ -58,8 +60,8 @@ verify_text(struct secure *s, char *buf, size_t len)
 	}
 }
 
-const char *
-secure_error(struct secure *s, char *buf, size_t len)
+static const char *
+failure_text(struct secure *s, char *buf, size_t len)
 {
 	unsigned long	 e;
 	char		 text[128];
@@ -85,6 +87,19 @@ secure_error(struct secure *s, char *buf, size_t len)
 	(void)snprintf(buf, len, "tls: %s", e != 0 &&
 	    ERR_reason_error_string(e) != NULL ? ERR_reason_error_string(e) :
 	    "handshake failure");
+	return buf;
+}
+
+const char *
+secure_error(struct secure *s, char *buf, size_t len)
+{
+	char	 text[256];
+
+	if (!s->withheld)
+		return failure_text(s, buf, len);
+	(void)snprintf(buf, len, "%s; the target asks for a client certificate, "
+	    "which needs a local agent because shared checks present none",
+	    failure_text(s, text, sizeof(text)));
 	return buf;
 }
 
@@ -219,6 +234,16 @@ on_verify(int ok, X509_STORE_CTX *ctx)
 	return verify_certificate(ok == 1, ctx, s->name, s->alias);
 }
 
+static int
+on_certificate_request(SSL *ssl, void *arg)
+{
+	struct secure	*s = arg;
+
+	(void)ssl;
+	s->withheld = true;
+	return 1;
+}
+
 struct secure *
 secure_new(const char *host, const struct secure_options *o)
 {
@@ -230,6 +255,7 @@ secure_new(const char *host, const struct secure_options *o)
 	s->name = xstrndup(name, n > 1 && name[n - 1] == '.' ? n - 1 : n);
 	s->alias = xstrdup(o->alias);
 	s->skip_verify = o->skip_verify;
+	s->agent_ca = o->agent_ca;
 	s->alpn = o->alpn;
 	return s;
 }
@@ -243,12 +269,16 @@ secure_start(struct secure *s, struct trust *trust, int fd)
 	SSL_CTX				*ctx;
 	int				 one = 1, named;
 
+	if (s->agent_ca)
+		trust = trust_extended(trust);
 	if ((ctx = trust_ctx(trust, !s->skip_verify)) == NULL ||
 	    (s->ssl = SSL_new(ctx)) == NULL || SSL_set_fd(s->ssl, fd) != 1 ||
 	    SSL_set_app_data(s->ssl, s) != 1)
 		return -1;
 	BIO_set_callback_ex(SSL_get_rbio(s->ssl), limit_reads);
 	BIO_set_callback_arg(SSL_get_rbio(s->ssl), (char *)s);
+	if (s->agent_ca)
+		SSL_set_cert_cb(s->ssl, on_certificate_request, s);
 	SSL_set_connect_state(s->ssl);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 	if (name_is_address(s->name))

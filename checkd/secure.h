@@ -21,6 +21,7 @@ struct secure_options {
 	const char	*server_name;	/* empty: the host */
 	const char	*alias;		/* another name to accept, or NULL */
 	bool		 skip_verify;
+	bool		 agent_ca;	/* see struct msg_check */
 	enum alpn	 alpn;
 };
 

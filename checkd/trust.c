@@ -24,6 +24,8 @@ struct trust {
 	bool		 legacy;
 	int		 min_version;	/* with legacy */
 	SSL_CTX		*ctx[2];	/* by verify */
+	bool		 with_system;	/* ca adds to the system's */
+	struct trust	*extended;	/* or NULL */
 };
 
 struct trust *
@@ -57,8 +59,8 @@ forget(struct trust *t)
 	t->ca = NULL;
 }
 
-void
-trust_free(struct trust *t)
+static void
+free_one(struct trust *t)
 {
 	if (t == NULL)
 		return;
@@ -66,6 +68,14 @@ trust_free(struct trust *t)
 	if (t->ca_fd != -1)
 		close(t->ca_fd);
 	free(t);
+}
+
+void
+trust_free(struct trust *t)
+{
+	if (t != NULL)
+		free_one(t->extended);
+	free_one(t);
 }
 
 /* Returns the certificates of a PEM text, without those that are damaged. */
@@ -117,6 +127,25 @@ trust_allow_legacy(struct trust *t)
 	t->legacy = true;
 }
 
+void
+trust_extend(struct trust *t, const char *ca)
+{
+	free_one(t->extended);
+	t->extended = NULL;
+	if (str_empty(ca))
+		return;
+	t->extended = trust_new_like(t);
+	t->extended->ca = xstrdup(ca);
+	t->extended->with_system = true;
+	t->extended->legacy = t->legacy;
+}
+
+struct trust *
+trust_extended(struct trust *t)
+{
+	return t->extended != NULL ? t->extended : t;
+}
+
 static void
 add_roots(X509_STORE *store, const char *pem)
 {
@@ -136,9 +165,9 @@ fill_store(struct trust *t, X509_STORE *store)
 	trust_set_rules(store);
 	if (!str_empty(t->ca))
 		add_roots(store, t->ca);
-	else if (t->ca_fd == -1)
+	if (t->ca_fd == -1 || (!str_empty(t->ca) && !t->with_system))
 		return;
-	else if (lseek(t->ca_fd, 0, SEEK_SET) == -1 ||
+	if (lseek(t->ca_fd, 0, SEEK_SET) == -1 ||
 	    (pem = fd_read(t->ca_fd, SYSTEM_CA_MAX, NULL)) == NULL)
 		log_warn("cannot read the CA certificates");
 	else

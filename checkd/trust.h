@@ -24,6 +24,13 @@ void trust_configure(struct trust *, const struct conf_tls *);
  * Call it before the first trust_ctx().
  */
 void trust_allow_legacy(struct trust *);
+/*
+ * Sets CA certificates in PEM, or NULL, for trust_extended().  Call it after
+ * trust_allow_legacy().
+ */
+void trust_extend(struct trust *, const char *ca);
+/* Returns a borrowed one that trusts those as well as the system's. */
+struct trust *trust_extended(struct trust *);
 /* For probes that verify, and those that do not.  NULL: no memory. */
 SSL_CTX *trust_ctx(struct trust *, bool verify);
 

@@ -69,6 +69,8 @@ SCHEMA_DECLARE(msg_socket, MSG_SOCKET)
 	/* From apid: see catalogd/agent/api/write_order.h. */		\
 	F(T, UINT, , received_ms, "received_ms", S_OPT, NULL)		\
 	F(T, BOOL, , abandoned, "abandoned", S_OPT, NULL)		\
+	/* From apid, with CALL_OTHER_HOST: the client's IP address. */	\
+	F(T, STR, , address, "address", S_OPT, NULL)			\
 	F(T, UINT, , known, "known", S_OPT, NULL) /* number of the answer	\
 						     that the caller has */
 SCHEMA_DECLARE(msg_call, MSG_CALL)
@@ -339,6 +341,8 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, BOOL, , tls, "tls", S_OPT, NULL)	/* all but http */	\
 	F(T, BOOL, , tls_skip_verify, "tls_skip_verify", S_OPT, NULL)	\
 	F(T, STR, , tls_server_name, "tls_server_name", S_OPT, NULL)	\
+	/* An external check also trusts the CA of the agent's own checks. */ \
+	F(T, BOOL, , agent_ca, "agent_ca", S_OPT, NULL)			\
 	F(T, STRS, , args, "args", S_OPT, NULL)				\
 	F(T, BOOL, , from_file, "from_file", S_OPT, NULL)		\
 	F(T, DUR, , interval, "interval", 0, NULL)			\
