@@ -230,6 +230,23 @@ check_addresses(const struct catalogd *c)
 }
 
 static void
+check_shared_key(struct catalogd *c)
+{
+	struct peer	*p;
+
+	if (c->server == NULL || c->cat.shared_registrations)
+		return;
+	RB_FOREACH(p, server_peers, &c->lan.server_peers)
+		if (p->shared_checks && p->status == MEMBER_ALIVE &&
+		    strcmp(p->name, c->conf.node_name) != 0)
+			condition_set(CONDITION_SHARED_KEY_MISSING,
+			    c->conf.node_name, "%s has the key. An instance "
+			    "that registers with %s stays there, and the other "
+			    "servers refuse its heartbeats.", p->name,
+			    c->conf.node_name);
+}
+
+static void
 check_sharing(const struct catalogd *c)
 {
 	struct local_service	*s;
@@ -433,6 +450,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_maintenance(c);
 	check_health(c);
 	check_addresses(c);
+	check_shared_key(c);
 	check_sharing(c);
 	check_sidecars(c);
 	check_external_agents(c);

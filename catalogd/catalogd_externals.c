@@ -72,12 +72,16 @@ doubt_leader(void *arg)
 static void
 get_shared_facts(struct externals_facts *facts, void *arg)
 {
-	const struct catalogd *c = arg;
+	struct catalogd	*c = arg;
+	struct peer	*p;
 
 	*facts = (struct externals_facts){
 		.token = "", .no_leader = leader_is_away(c),
-		.leaving = c->leaving
+		.leaving = c->leaving, .handover = true
 	};
+	RB_FOREACH(p, server_peers, &c->lan.server_peers)
+		if (p->keeps_checks && p->status == MEMBER_ALIVE)
+			facts->handover = false;
 }
 
 static void

@@ -97,6 +97,7 @@ peer_update(struct catalogd *c, const struct member *m)
 	str_set(&p->address, m->addr);
 	p->external_checks = strmap_get(&m->tags, TAG_EXTERNAL_CHECKS) != NULL;
 	p->shared_checks = strmap_get(&m->tags, TAG_SHARED_CHECKS) != NULL;
+	p->keeps_checks = str_equal(strmap_get(&m->tags, TAG_SHARED_CHECKS), "1");
 	p->must_close = overflow_must_close(m);
 	p->gossip_port = (uint16_t)m->port;
 	c->lan.servers_changed |= server || p->was_server;

@@ -15,6 +15,7 @@ struct peer {
 	bool		 consul;	/* That server runs Consul. */
 	bool		 external_checks; /* It advertises external checks. */
 	bool		 shared_checks;	/* The same for shared instances. */
+	bool		 keeps_checks;	/* It accepts no second opinion. */
 	bool		 was_server;	/* It was a server when last alive. */
 	bool		 must_close;	/* see takeover/overflow.h */
 	uint16_t	 gossip_port;

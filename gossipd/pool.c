@@ -247,7 +247,7 @@ put_tags(const struct pool *p, struct wbuf *meta)
 	if (!p->wan && p->g->external_checks)
 		strmap_put(&tags, TAG_EXTERNAL_CHECKS, "1");
 	if (!p->wan && p->g->shared_checks)
-		strmap_put(&tags, TAG_SHARED_CHECKS, "1");
+		strmap_put(&tags, TAG_SHARED_CHECKS, "2");
 	if (!p->wan && p->g->conf.through_servers)
 		strmap_put(&tags, TAG_RELAY, "1");
 	for (size_t i = 0; i < copied->n; i++)

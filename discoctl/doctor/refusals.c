@@ -2,6 +2,7 @@
  * The findings about refused writes; see refusals.h.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -26,6 +27,24 @@ is_finding(const struct refused_write *w)
 	    last_ns - gotime_ns(&w->first) >= REPEATS_NS);
 }
 
+/* A server without the key of the others has instances that they do not know. */
+static bool
+is_explained(const struct condition_report *r, const struct refused_write *w)
+{
+	const char *path = str_or(w->path, "");
+
+	if ((w->status != 404 && w->status != 500) ||
+	    (strstr(path, "/v1/agent/check/") != path &&
+	    strstr(path, "/v1/agent/service/") != path) ||
+	    strstr(path, "/register") != NULL)
+		return false;
+	for (size_t i = 0; i < r->conditions.n; i++)
+		if (str_equal(r->conditions.item[i].kind,
+		    condition_name(CONDITION_SHARED_KEY_MISSING)))
+			return true;
+	return false;
+}
+
 void
 refusals_report(struct ctl *c, struct condition_report *r)
 {
@@ -37,7 +56,7 @@ refusals_report(struct ctl *c, struct condition_report *r)
 	refused_fetch(c, &list);
 	for (size_t i = 0; i < list.writes.n && n < CONDITION_SHOWN_MAX; i++) {
 		w = &list.writes.item[i];
-		if (!is_finding(w))
+		if (!is_finding(w) || is_explained(r, w))
 			continue;
 		n++;
 		text = refused_text(w);

@@ -45,7 +45,9 @@ on_stop(const char *id, void *arg)
 static void
 begin(void)
 {
-	const struct tasks_env env = { on_start, on_stop, NULL, "a", &conf };
+	const struct tasks_env env = {
+		on_start, on_stop, NULL, "a", &conf, false
+	};
 
 	setup(&f);
 	conf.check_update_interval = 300 * NS_PER_S;

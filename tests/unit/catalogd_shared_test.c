@@ -9,6 +9,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/expiry.h"
+#include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/duration.h"
 #include "common/model/shared.h"
@@ -350,22 +351,32 @@ on_stop(const char *stopped, void *id)
 	str_set(id, NULL);
 }
 
-static void
-fail_check(struct world *w, struct shared_tasks *s, char *id, uint64_t minutes)
+/* Returns true if there was something to write. */
+static bool
+report_result(struct world *w, struct shared_tasks *s,
+    const struct msg_result *result, uint64_t minutes)
 {
-	struct msg_result	result = { .id = id, .status = S("critical") };
 	struct txn_request	txn = { .datacenter = xstrdup(DC) };
 	struct shared_report	report;
 	uint64_t		now = minutes * 60000;
+	bool			written;
 
-	tasks_result(s->tasks, &result, now);
-	(void)tasks_next_txn(s->tasks, &txn, now);
+	tasks_result(s->tasks, result, now);
+	written = tasks_next_txn(s->tasks, &txn, now);
 	shared_tasks_report(&txn, &report);
 	ck_error(w, "Shared.Report", &shared_report_schema, &report, NULL);
 	tasks_written(s->tasks, &(struct txn_response){ 0 }, now);
 	shared_tasks_update(s, CHECK);
 	schema_clear(&shared_report_schema, &report);
 	schema_clear(&txn_request_schema, &txn);
+	return written;
+}
+
+static void
+fail_check(struct world *w, struct shared_tasks *s, char *id, uint64_t minutes)
+{
+	(void)report_result(w, s, &(struct msg_result){ .id = id,
+	    .status = S("critical") }, minutes);
 }
 
 START_TEST(server_removes_an_instance_that_has_failed_since_it_registered)
@@ -378,7 +389,7 @@ START_TEST(server_removes_an_instance_that_has_failed_since_it_registered)
 	setup(&w);
 	s.store = w.srv->store;
 	s.tasks = tasks_new(&(struct tasks_env){ on_start, on_stop, &id, s.node,
-	    &w.conf });
+	    &w.conf, true });
 	ck_assert(share(&w, "web", &http));
 	expire(&w, 0);
 	shared_tasks_update_all(&s);
@@ -395,6 +406,204 @@ START_TEST(server_removes_an_instance_that_has_failed_since_it_registered)
 }
 END_TEST
 
+/* ---- second opinions ---- */
+
+struct runner {
+	struct shared_tasks	 s;
+	char			*id;	/* NULL: it does not run the check */
+};
+
+static struct world	 pair;
+static struct runner	 runners[2], *first, *second;
+
+static void
+pair_start(struct check_def *check, bool handover)
+{
+	static char		*names[] = { S("node1"), S("node2") };
+	static struct strs	 servers = { names, 2, true };
+
+	setup(&pair);
+	ck_assert(share(&pair, "web", check));
+	for (int i = 0; i < 2; i++) {
+		runners[i].s = (struct shared_tasks){
+		    tasks_new(&(struct tasks_env){ on_start, on_stop,
+		    &runners[i].id, names[i], &pair.conf, true }),
+		    pair.srv->store, &servers, names[i], handover };
+		shared_tasks_update_all(&runners[i].s);
+	}
+	first = &runners[runners[0].id == NULL];
+	second = &runners[runners[0].id != NULL];
+	ck_assert_ptr_null(second->id);
+}
+
+static void
+pair_stop(void)
+{
+	for (int i = 0; i < 2; i++) {
+		tasks_remove_all(runners[i].s.tasks);
+		tasks_free(runners[i].s.tasks);
+	}
+	world_clear(&pair);
+}
+
+/* Returns true if the result has caused a write. */
+static bool
+probe(struct runner *r, const char *status, const char *output, uint64_t hours)
+{
+	struct msg_result	result = { .id = r->id, .status = S(status),
+	    .output = S(output) };
+	bool			written;
+
+	ck_assert_ptr_nonnull(r->id);
+	written = report_result(&pair, &r->s, &result, hours * 60);
+	for (int i = 0; i < 2; i++)
+		shared_tasks_update(&runners[i].s, CHECK);
+	return written;
+}
+
+START_TEST(server_that_reaches_the_instance_takes_its_check_over)
+{
+	struct tasks_problem	disputed;
+
+	pair_start(&http, true);
+	ck_assert(probe(first, "critical", "timeout", 1));
+	ck_assert(probe(second, "passing", "", 1));
+	ck_assert(!probe(first, "critical", "timeout", 9));
+	ck_assert_str_eq(status_of(&pair, CHECK), "passing");
+	tasks_disputed(first->s.tasks, &disputed);
+	ck_assert_uint_eq(disputed.count, 1);
+	ck_assert(!probe(first, "passing", "", 10));
+	ck_assert_ptr_null(first->id);
+	ck_assert(probe(second, "critical", "refused", 11));
+	ck_assert_ptr_nonnull(first->id);
+	pair_stop();
+}
+END_TEST
+
+START_TEST(dead_instance_causes_no_write_until_its_removal)
+{
+	struct check_def	slow = http;
+
+	slow.success_before_passing = 3;
+	pair_start(&slow, true);
+	ck_assert(probe(first, "critical", "timeout", 1));
+	for (uint64_t hours = 1; hours < 9; hours++)
+		ck_assert(!probe(second, "critical", "refused", hours));
+	/* The other server could not have passed three times yet. */
+	ck_assert(!probe(first, "critical", "timeout", 4));
+	ck_assert(probe(first, "critical", "timeout", 5));
+	ck_assert_str_eq(status_of(&pair, CHECK), "gone");
+	pair_stop();
+}
+END_TEST
+
+START_TEST(verdicts_and_old_servers_prevent_a_second_opinion)
+{
+	static const struct {
+		const char	*output;
+		bool		 handover, doubted;
+	} cases[] = {
+		{ "HTTP GET http://a/: 503 Service Unavailable", true, false },
+		{ "gRPC application didn't report service healthy", true, false },
+		{ "HTTP GET http://a:500/: 403 Forbidden", true, true },
+		{ "timeout", false, false }
+	};
+
+	for (size_t i = 0; i < 2 * NELEM(cases); i++) {
+		pair_start(&http, cases[i / 2].handover);
+		pair.conf.discard_check_output = i % 2 == 1;
+		ck_assert(probe(first, "critical", cases[i / 2].output, 1));
+		ck_assert_int_eq(second->id != NULL, cases[i / 2].doubted);
+		pair_stop();
+	}
+}
+END_TEST
+
+/* ---- restores ---- */
+
+struct backup {
+	struct archive_meta	meta;
+	struct wbuf		state;
+	bool			restored;
+};
+
+static void
+save(struct world *w, struct backup *b)
+{
+	wb_init(&b->state, 0);
+	server_snapshot(w->srv, &b->meta, &b->state);
+	b->restored = false;
+}
+
+static void
+on_restored(const char *error, void *arg)
+{
+	struct backup	*b = arg;
+
+	ck_assert_pstr_eq(error, NULL);
+	b->restored = true;
+	archive_meta_clear(&b->meta);
+	wb_free(&b->state);
+}
+
+/* The write that follows the start must wait for the end. */
+static void
+restore(struct world *w, struct backup *b)
+{
+	server_restore(w->srv, b->meta.index, b->state.p, b->state.len, NULL,
+	    on_restored, b);
+	(void)call(w, "Shared.Apply", (struct shared_request){
+	    .op = S(SHARED_DEREGISTER), .id = S("none") });
+	ck_assert(b->restored);
+}
+
+START_TEST(restore_keeps_the_status_and_maintenance_of_a_running_instance)
+{
+	struct agent_maintenance	off = { 0 };
+	struct backup			b;
+	struct world			w;
+
+	setup(&w);
+	save(&w, &b);
+	ck_assert(share(&w, "web", &ttl) && heartbeat(&w, "warning", ""));
+	maintain(&w, 0);
+	restore(&w, &b);
+	ck_assert_str_eq(status_of(&w, CHECK), "warning");
+	ck_assert_str_eq(status_of(&w, "_service_maintenance:1"), "critical");
+	save(&w, &b);
+	ck_assert(heartbeat(&w, "passing", ""));
+	(void)call(&w, "Shared.Apply", (struct shared_request){
+	    .op = S(SHARED_MAINTENANCE), .id = S("1"), .maintenance = &off });
+	restore(&w, &b);
+	ck_assert_str_eq(status_of(&w, CHECK), "passing");
+	ck_assert_str_eq(status_of(&w, "_service_maintenance:1"), "gone");
+	expire(&w, 1);
+	ck_assert_str_eq(status_of(&w, CHECK), "critical");
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(restore_returns_no_instance_without_its_check)
+{
+	struct check_def	same = { .id = S(CHECK), .ttl = HOUR };
+	struct agent_register	q = { .service = { .name = S("web"),
+	    .id = S("2"), .address = S("10.0.0.8"), .check = &same } };
+	struct backup		b;
+	struct world		w;
+
+	setup(&w);
+	ck_assert(share(&w, "web", &ttl));
+	save(&w, &b);
+	drop_node(&w, "_lease.web");
+	(void)call(&w, "Shared.Apply", (struct shared_request){
+	    .op = S(SHARED_REGISTER), .registration = &q });
+	restore(&w, &b);
+	ck_assert_ptr_null(store_shared_service(w.srv->store, "1"));
+	ck_assert_ptr_nonnull(store_shared_service(w.srv->store, "2"));
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_shared",
     only_targets_that_any_server_can_reach_are_shared,
     leader_refuses_what_it_cannot_run,
@@ -406,4 +615,9 @@ UNIT_MAIN("catalogd_shared",
     lease_and_shared_instance_replace_each_other,
     snapshot_has_the_definition_and_the_row_does_not,
     result_needs_the_secret_of_its_check,
-    server_removes_an_instance_that_has_failed_since_it_registered)
+    server_removes_an_instance_that_has_failed_since_it_registered,
+    server_that_reaches_the_instance_takes_its_check_over,
+    dead_instance_causes_no_write_until_its_removal,
+    verdicts_and_old_servers_prevent_a_second_opinion,
+    restore_keeps_the_status_and_maintenance_of_a_running_instance,
+    restore_returns_no_instance_without_its_check)
