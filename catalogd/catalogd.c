@@ -618,7 +618,7 @@ start_agent(struct catalogd *c)
 		.sidecars = api_sidecars, .ask_dns = catalogd_ask_dns,
 		.call = route_call, .cancel = route_cancel,
 		.forward = catalogd_forward, .now = view_now,
-		.wake = view_changed,
+		.wake = view_changed, .is_cut_off = catalogd_is_cut_off,
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
 	};
 	struct views_ops	 vops = {

@@ -3,7 +3,9 @@
  */
 #include <string.h>
 
+#include "catalogd/catalogd_leader.h"
 #include "catalogd/handlers.h"
+#include "catalogd/server/core/dispatch.h"
 #include "catalogd/store/store_shared.h"
 
 /* Returns the name of another live server, preferably the leader, or NULL. */
@@ -38,6 +40,19 @@ catalogd_forward(const char *method, struct schema *schema, const void *body,
 		head.target = CALL_SERVER;
 	return route_call_for_user(c->route, &head, schema, body, timeout_ms, fn,
 	    fn_arg);
+}
+
+/* leader_is_away() stays true for up to a second after an election. */
+bool
+catalogd_is_cut_off(void *arg)
+{
+	const struct catalogd	*c = arg;
+	struct query_meta	 meta = { 0 };
+
+	if (c->server == NULL || c->leaving || !leader_is_away(c))
+		return false;
+	server_freshness(c->server, &meta);
+	return !meta.known_leader;
 }
 
 bool

@@ -75,6 +75,7 @@ void catalogd_shared_check(const char *id, void *catalogd);
 /* catalogd_shared.c: these implement the fields of struct agent_api_ops. */
 void *catalogd_forward(const char *method, struct schema *, const void *body,
     uint64_t timeout_ms, call_fn *, void *fn_arg, void *catalogd);
+bool catalogd_is_cut_off(void *catalogd);
 bool catalogd_is_shared(const char *id, bool of_check, void *catalogd);
 
 #endif

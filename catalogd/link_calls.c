@@ -9,6 +9,7 @@
  * Without a server or a leader, Health.ServiceNodes gets the last response and
  * what agents know since, if the caller accepts that (views/health.h).
  */
+#include <bsd/string.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -466,6 +467,7 @@ start_here(struct link_call *c, const struct method *m,
 		.received_ms = head->received_ms, .abandoned = head->abandoned
 	};
 
+	strlcpy(caller.address, str_or(head->address, ""), sizeof(caller.address));
 	caller.shown = str_empty(head->token) ?
 	    route_user_token(all->env.route, caller.admin) : head->token;
 	if (all->env.rights == NULL)

@@ -275,6 +275,9 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 	error = str_or(error, "");
 	keep_error(r, error, status == CALL_TIMEOUT || status == CALL_LOST ||
 	    status == CALL_BUSY ? 0 : strlen(error));
+	/* With a new connection, the caller may reach another server. */
+	if (r->asker.other_host && err_is_no_leader(error))
+		add_header(r, "Connection", "close");
 	switch (status) {
 	case CALL_OK:
 	case CALL_ERROR:

@@ -102,6 +102,9 @@ struct local_service {
 	bool			 exposes_nothing;
 	bool			 defaults_wanted;	/* it has a query */
 	char			*not_shared;	/* why it stayed local, or NULL */
+	/* What shared_copies.c knows about its callers.  It is not stored. */
+	bool			 called_from_host, called_from_afar;
+	uint64_t		 copy_keep_ms;	/* It may be alive until then. */
 	char			*token;
 	enum agent_source	 source;
 	bool			 in_sync, deleted;

@@ -34,12 +34,13 @@ SCHEMA_DECLARE(shared_request, SHARED_REQUEST)
 
 /*
  * Shared.List returns the instance with ID, those with Name, or else all.  The
- * two flags select the kinds of rows.
+ * two flags select the kinds of rows.  Node has a local copy of that ID.
  */
 #define SHARED_QUERY(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , id, "ID", S_OPT, NULL)				\
 	F(T, STR, , name, "Name", S_OPT, NULL)				\
+	F(T, STR, , node, "Node", S_OPT, NULL)				\
 	F(T, BOOL, , services, "WithServices", S_OPT, NULL)		\
 	F(T, BOOL, , checks, "WithChecks", S_OPT, NULL)			\
 	F(T, BOOL, , allow_stale, "AllowStale", S_OPT, NULL)		\
@@ -49,11 +50,13 @@ SCHEMA_DECLARE(shared_query, SHARED_QUERY)
 /*
  * The response of those three.  Changed means that Shared.Renew was not enough,
  * and the request must go to Shared.Apply.  Obstacle is the reason why a valid
- * definition was not shared.
+ * definition was not shared.  Newer means that the instance was registered after
+ * the copy on the query's Node.
  */
 #define SHARED_RESPONSE(F, T)						\
 	F(T, BOOL, , found, "Found", 0, NULL)				\
 	F(T, BOOL, , changed, "Changed", S_OPT, NULL)			\
+	F(T, BOOL, , newer, "Newer", S_OPT, NULL)			\
 	F(T, STR, , obstacle, "Obstacle", S_OPT, NULL)			\
 	F(T, LIST, node_service, services, "Services", S_OPT, NULL)	\
 	F(T, LIST, health_check, checks, "Checks", S_OPT, NULL)

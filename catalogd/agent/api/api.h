@@ -4,6 +4,8 @@
 #ifndef CATALOGD_AGENT_API_API_H
 #define CATALOGD_AGENT_API_API_H
 
+#include <netinet/in.h>
+
 #include "catalogd/acl/rights.h"
 #include "catalogd/agent/agent.h"
 #include "common/acl/acl.h"
@@ -51,6 +53,8 @@ struct agent_api_ops {
 		    void *fn_arg, void *arg);
 	/* Looks an ID up in this server's store.  It is NULL on a client. */
 	bool	(*is_shared)(const char *id, bool of_check, void *arg);
+	/* Returns true on a server that has lacked a leader for too long. */
+	bool	(*is_cut_off)(void *arg);
 	/* Shared instances need the time, and a call of agent_api_run(). */
 	uint64_t (*now)(void *arg);
 	void	(*wake)(void *arg);
@@ -80,6 +84,7 @@ struct agent_caller {
 	uint64_t		 received_ms;	/* see write_order.h; or 0 */
 	bool			 abandoned;	/* It has hung up. */
 	bool			 other_host;	/* see CALL_OTHER_HOST */
+	char			 address[INET6_ADDRSTRLEN];	/* of that host */
 	/* shared_call.c sets this to the servers' rows when it passes a call on. */
 	const struct shared_response *shared;
 };

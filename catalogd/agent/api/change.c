@@ -193,7 +193,9 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	c->caller = (struct agent_caller){ .acl = acl_hold(r->acl),
 	    .secret = c->secret, .admin = r->caller->admin,
 	    .received_ms = r->caller->received_ms,
-	    .abandoned = r->caller->abandoned };
+	    .abandoned = r->caller->abandoned,
+	    .other_host = r->caller->other_host };
+	memcpy(c->caller.address, r->caller->address, sizeof(c->caller.address));
 	c->request = *r;
 	c->request.caller = &c->caller;
 	r->body = NULL;

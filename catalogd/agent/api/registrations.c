@@ -14,6 +14,7 @@
 #include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/request.h"
+#include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/write_order.h"
 #include "catalogd/agent/exposed.h"
 #include "catalogd/agent/gateway.h"
@@ -587,6 +588,8 @@ register_service(struct api_request *r)
 	keep_token(r, &q->service.token);
 	rc = agent_register_service(r->api->agent, q, r->acl, r->now, &r->err);
 	own_by_service(r, str_or(q->service.id, q->service.name));
+	if (rc == 0)
+		shared_copy_registered(r, str_or(q->service.id, q->service.name));
 	return rc;
 }
 
@@ -658,7 +661,10 @@ update_check(struct api_request *r)
 	    r->acl, q->id, &r->err) == -1)
 		return -1;
 	own_by_check(r, q->id);
-	return agent_update_check(r->api->agent, q, r->now, &r->err);
+	if (agent_update_check(r->api->agent, q, r->now, &r->err) == -1)
+		return -1;
+	shared_copy_renewed(r, q->id);
+	return 0;
 }
 
 static int

@@ -250,11 +250,33 @@ send_call(struct shared_call *c)
 		    c, ops->arg);
 }
 
+/* The caller of a heartbeat must reach another server before its TTL ends. */
+static bool
+must_fail(const struct shared_call *c)
+{
+	const struct agent_api_ops	*ops = &c->base.api->ops;
+
+	return c->method->id == METHOD_agent_update_check && c->local == NULL &&
+	    ops->is_cut_off(ops->arg);
+}
+
+static bool
+is_due(void *arg, uint64_t now)
+{
+	const struct shared_call	*c = arg;
+
+	return now >= c->base.until || must_fail(c);
+}
+
 static void
 on_due(void *arg, uint64_t now)
 {
 	struct shared_call	*c = arg;
 
+	if (must_fail(c)) {
+		finish(c, CALL_FAILED, ERR_NO_LEADER, NULL, 0);
+		return;
+	}
 	/* After a pause, first learn whether the caller is still there. */
 	if (now - c->base.until > PAUSE_MS) {
 		c->base.until = now + RETRY_MS;
@@ -282,7 +304,7 @@ call_clear(void *arg)
 }
 
 static const struct wait_kind call_kind = {
-	sizeof(struct shared_call), NULL, on_due, call_clear
+	sizeof(struct shared_call), is_due, on_due, call_clear
 };
 
 static void
@@ -341,6 +363,9 @@ shared_call_start(struct api_request *r, const struct method *m,
 		run_local_only(c);
 		if (r->wait != NULL)
 			c->starting = NULL;
+	} else if (must_fail(c)) {
+		c->starting = r;
+		finish(c, CALL_FAILED, ERR_NO_LEADER, NULL, 0);
 	} else
 		send_call(c);
 	return true;

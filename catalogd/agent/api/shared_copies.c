@@ -5,10 +5,13 @@
  * server asks only about the IDs that its own store has.
  */
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
 
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/agent_sidecar.h"
 #include "catalogd/agent/api/shared_copies.h"
+#include "common/base/addr.h"
 #include "common/model/shared.h"
 #include "common/types/errors.h"
 #include "common/types/shared.h"
@@ -57,12 +60,96 @@ shared_copy_drop(struct agent *a, struct local_service *s, uint64_t now)
 	agent_deregister_service(a, s->svc.id, now);
 }
 
+/* ---- copies with another address ---- */
+
+/* A host name is this host's if its first label is that of the node's name. */
 static bool
-is_same_instance(const struct node_service *a, const struct node_service *b)
+belongs_to_host(const struct agent *a, const char *address)
 {
-	return str_equal(a->id, b->id) && str_equal(a->service, b->service) &&
-	    str_equal(a->address, b->address);
+	struct sockaddr_storage	ss;
+	char			ip[ADDR_TEXT_MAX];
+	size_t			label = strcspn(address, ".");
+
+	if (addr_parse(address, 0, &ss) == -1)
+		return label == strcspn(a->conf.node_name, ".") &&
+		    strncasecmp(address, a->conf.node_name, label) == 0;
+	(void)addr_ip(&ss, ip, sizeof(ip));
+	return str_equal(ip, a->conf.advertise_addr) ||
+	    strs_has(&a->cat.host_addresses, ip);
 }
+
+static bool
+is_from_host(const struct api_request *r)
+{
+	return !r->caller->other_host ||
+	    belongs_to_host(r->api->agent, r->caller->address);
+}
+
+void
+shared_copy_registered(const struct api_request *r, const char *service_id)
+{
+	struct local_service	*s = agent_service_find(r->api->agent, service_id);
+
+	if (s == NULL || r->api->agent->staging)
+		return;
+	s->called_from_host = is_from_host(r);
+	s->called_from_afar = !s->called_from_host;
+}
+
+/*
+ * A heartbeat from the service's own address shows that it is alive.  After a
+ * restart of the agent, a caller on this host also gets one TTL to appear.
+ */
+void
+shared_copy_renewed(const struct api_request *r, const char *check_id)
+{
+	struct agent			*a = r->api->agent;
+	const struct local_check	*c = agent_check_find(a, check_id);
+	struct local_service		*s;
+
+	if (c == NULL ||
+	    (s = agent_service_find(a, str_or(c->chk.service_id, ""))) == NULL)
+		return;
+	if (is_from_host(r)) {
+		s->called_from_host = true;
+		return;
+	}
+	if (!s->called_from_afar || str_equal(r->caller->address, s->svc.address))
+		s->copy_keep_ms = r->now + (uint64_t)(c->def.ttl / NS_PER_MS);
+	s->called_from_afar = true;
+}
+
+static bool
+has_only_ttl_checks(struct agent *a, const struct local_service *s)
+{
+	struct local_check	*c = NULL;
+	bool			 found = false;
+
+	while ((c = agent_check_of(a, s->svc.id, c)) != NULL) {
+		if (!c->deleted && c->kind != CHECK_TTL)
+			return false;
+		found |= !c->deleted;
+	}
+	return found;
+}
+
+static bool
+is_replaced(struct agent *a, const struct local_service *s,
+    const struct shared_response *rows, uint64_t now)
+{
+	const struct node_service	*shared = rows->services.item;
+
+	if (rows->services.n == 0 || !str_equal(shared->id, s->svc.id) ||
+	    !str_equal(shared->service, s->svc.service))
+		return false;
+	if (str_equal(shared->address, s->svc.address))
+		return true;
+	return rows->newer && s->called_from_afar && !s->called_from_host &&
+	    now >= s->copy_keep_ms && !belongs_to_host(a, s->svc.address) &&
+	    has_only_ttl_checks(a, s);
+}
+
+/* ---- the search ---- */
 
 static void
 on_response(enum call_status status, const char *error, const uint8_t *body,
@@ -84,7 +171,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 	    schema_decode_all(&shared_response_schema, body, len, &rows,
 	    NULL) == -1)
 		return;
-	if (rows.services.n > 0 && is_same_instance(rows.services.item, &s->svc))
+	if (is_replaced(api->agent, s, &rows, now))
 		shared_copy_drop(api->agent, s, now);
 	schema_clear(&shared_response_schema, &rows);
 }
@@ -129,8 +216,10 @@ shared_copies_run(struct agent_api *api, uint64_t now)
 	}
 	str_set(&x->id, s->svc.id);
 	x->gen = s->gen;
+	/* The catalog shows a copy's age only if it has the current row. */
 	x->call = api->ops.call("Shared.List", &shared_query_schema,
 	    &(struct shared_query){ .datacenter = api->agent->conf.datacenter,
+	    .node = s->in_sync ? api->agent->conf.node_name : NULL,
 	    .id = x->id, .services = true, .token = s->token }, CALL_MS,
 	    on_response, api, api->ops.route);
 	return AGENT_NEVER;

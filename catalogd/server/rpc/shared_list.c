@@ -53,6 +53,17 @@ list_if_shared(const struct node *n, const struct node_service *svc, void *arg)
 	    list_service(n, svc, arg);
 }
 
+static bool
+is_newer_than_copy(const struct store *store, const struct node_service *svc,
+    const char *node)
+{
+	const struct node_service	*copy;
+
+	copy = str_empty(node) ? NULL : store_service(store, node, svc->id);
+	return copy != NULL && str_equal(copy->service, svc->service) &&
+	    copy->modify_index < svc->modify_index;
+}
+
 static void
 shared_list_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
@@ -69,8 +80,10 @@ shared_list_read(struct server *srv, const void *arg,
 		    &l);
 	else if (str_empty(q->id))
 		store_each_shared_service(srv->store, list_service, &l);
-	else if ((svc = store_shared_service(srv->store, q->id)) != NULL)
+	else if ((svc = store_shared_service(srv->store, q->id)) != NULL) {
 		(void)list_service(NULL, svc, &l);
+		l.response.newer = is_newer_than_copy(srv->store, svc, q->node);
+	}
 	schema_encode_lean(&shared_response_schema, &l.response, &r->body);
 	free(l.response.services.item);
 	free(l.response.checks.item);
