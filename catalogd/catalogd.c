@@ -489,6 +489,14 @@ read_ca_files(void *arg)
 }
 
 static void
+look_for_reset(void *arg)
+{
+	struct catalogd	*c = arg;
+
+	ipc_send(child_parent(c->child), IMSG_RESET_LOOK, 0, NULL, 0, -1);
+}
+
+static void
 save_file(const char *path, const char *text, void *arg)
 {
 	struct catalogd		*c = arg;
@@ -543,6 +551,7 @@ start_server(struct catalogd *c)
 	env.dial = catalogd_dial;
 	env.fetch = catalogd_fetch;
 	env.read_ca_files = read_ca_files;
+	env.look_for_reset = look_for_reset;
 	env.force_leave = catalogd_force_leave;
 	env.open_log = catalogd_open_log;
 	env.remove_file = remove_file;

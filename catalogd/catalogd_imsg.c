@@ -9,6 +9,7 @@
 #include "catalogd/external/externals.h"
 #include "catalogd/follower/voter.h"
 #include "catalogd/handlers.h"
+#include "catalogd/server/acl/bootstrap_reset.h"
 #include "catalogd/server/ca/vault_login.h"
 #include "catalogd/server/core/http_client.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -236,6 +237,10 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_FETCHED:
 		catalogd_on_fetched(c, m);
+		break;
+	case IMSG_RESET_LOOKED:
+		if (c->server != NULL)
+			bootstrap_reset_looked(c->server, m->body, m->len);
 		break;
 	case IMSG_CA_FILES:
 		on_ca_files(c, m);

@@ -29,6 +29,8 @@
 #include "discod/logfile.h"
 #include "discod/peers_json.h"
 #include "discod/procstat.h"
+#include "discod/programs.h"
+#include "discod/provision/consul_links.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
 #include "discod/self_check.h"
@@ -289,6 +291,21 @@ on_roots(struct parent *p, const struct imsg *m)
 }
 
 static void
+on_reset_look(struct parent *p, struct ipc *link)
+{
+	struct provision	 pv = programs_provision(p);
+	char			*text = NULL;
+
+	if (p->cfg.agent.dev)
+		text = shared_take_reset();
+	else
+		shared_move_reset(&pv, p->data_fd);
+	ipc_send(link, IMSG_RESET_LOOKED, 0, text,
+	    strnlen(str_or(text, ""), SHARED_RESET_MAX), -1);
+	free(text);
+}
+
+static void
 on_servers(struct parent *p, const struct imsg *m)
 {
 	struct secure_state	 list;
@@ -374,6 +391,9 @@ on_message(struct kid *k, const struct imsg *m)
 		ca_settings_reread(&p->cfg);
 		ipc_send_schema(k->ipc, IMSG_CA_FILES, 0, &conf_ca_schema,
 		    &p->cfg.catalog.ca);
+		break;
+	case IMSG_RESET_LOOK:
+		on_reset_look(p, k->ipc);
 		break;
 	case IMSG_ENGINE_DIAL:
 		engine_dial(p->cfg.engine, m);

@@ -15,7 +15,6 @@
 #include "discod/logfile.h"
 #include "discod/next_start.h"
 #include "discod/programs.h"
-#include "discod/provision/consul_links.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
 #include "discod/sd_notify.h"
@@ -96,7 +95,6 @@ int
 suite_reload(struct parent *p, char *err, size_t errlen)
 {
 	struct config		cfg;
-	struct provision	pv;
 	bool			steps;
 
 	if (p->phase != SUITE_RUNNING) {
@@ -128,10 +126,6 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	self_check_configuration(p);
 	auto_reload_update(p->auto_reload);
 	admins_admit(&p->cfg);
-	pv = programs_provision(p);
-	shared_reload(&pv, p->data_fd);
-	if (p->cfg.agent.dev)
-		p->cfg.catalog.acl.reset = shared_take_reset();
 	kids_send_conf(p);
 	/* The one that reads its keys and tags at its start alone. */
 	if (steps)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/bootstrap_reset.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/acl/leader.h"
 #include "catalogd/server/ca/leader.h"
@@ -557,6 +558,7 @@ server_free(struct server *srv)
 	expiry_free(srv);
 	lease_check_free(srv);
 	virtual_calls_free(srv);
+	bootstrap_reset_free(srv);
 	key_sets_free(srv);
 	http_client_free(srv);
 	snapshot_free(srv);

@@ -174,8 +174,7 @@ SCHEMA_DECLARE(conf_rpc, CONF_RPC_)
 	F(T, STR, , replication, "replication", S_SECRET, NULL)		\
 	F(T, STR, , dns, "dns", S_SECRET, NULL)				\
 	F(T, STR, , external, "external", S_SECRET, NULL)		\
-	F(T, STR, , files, "files", S_SECRET, NULL)			\
-	F(T, STR, , reset, "reset", S_OPT, NULL) /* -dev: acl-bootstrap-reset */
+	F(T, STR, , files, "files", S_SECRET, NULL)
 SCHEMA_DECLARE(conf_acl, CONF_ACL_)
 
 /* Connect's CA, and what its servers say of themselves to who asks for a

@@ -34,7 +34,6 @@
 
 #define DIR_FLAGS	(O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define NAME_MAX_LEN	64
-#define RESET_MAX	4096	/* bytes */
 
 #define TOKENS		"acl-tokens.json"
 #define RESET		"acl-bootstrap-reset"	/* a person writes it */
@@ -153,6 +152,30 @@ share_tokens(const struct provision *p, int data, int mine)
 		make_link(p, data, TOKENS);
 }
 
+/*
+ * Everyone can write to the image's data directory.  A second link could have
+ * been made by another user than the file's owner.  An empty file may still be
+ * waiting for the index, as the output of the command that is being refused.
+ */
+static bool
+has_trusted_reset(int dir)
+{
+	static struct timespec	reported;
+	struct stat		file, parent;
+
+	if (fstatat(dir, RESET, &file, AT_SYMLINK_NOFOLLOW) == -1 ||
+	    file.st_size == 0 || fstatat(dir, ".", &parent, 0) == -1)
+		return false;
+	if (S_ISREG(file.st_mode) && file.st_nlink == 1 && (file.st_uid == 0 ||
+	    file.st_uid == geteuid() || file.st_uid == parent.st_uid))
+		return true;
+	if (is_after(&file.st_ctim, &reported))
+		log_warnx("ignoring " RESET ": it must not be a link, and must "
+		    "belong to root, the agent's user or the directory's owner");
+	reported = file.st_ctim;
+	return false;
+}
+
 void
 shared_finish(const struct provision *p, int data, int mine)
 {
@@ -162,7 +185,8 @@ shared_finish(const struct provision *p, int data, int mine)
 	for (i = 0; i < NELEM(names); i++)
 		make_link(p, data, names[i]);
 	share_tokens(p, data, mine);
-	take_file(p, data, mine, RESET);
+	if (has_trusted_reset(data))
+		take_file(p, data, mine, RESET);
 	if (!p->as_root ||
 	    (pw = account_find(proc_user(PROC_CATALOGD))) == NULL)
 		return;
@@ -171,16 +195,19 @@ shared_finish(const struct provision *p, int data, int mine)
 }
 
 void
-shared_reload(const struct provision *p, int data)
+shared_move_reset(const struct provision *p, int data)
 {
 	const struct passwd	*pw;
+	struct stat		 st;
 	int			 mine;
 
 	if (data == -1 ||
 	    (mine = openat(data, dirs_name(PROC_CATALOGD), DIR_FLAGS)) == -1)
 		return;
-	take_file(p, data, mine, RESET);
-	if (p->as_root && (pw = account_find(proc_user(PROC_CATALOGD))) != NULL)
+	if (has_trusted_reset(data))
+		take_file(p, data, mine, RESET);
+	if (p->as_root && fstatat(mine, RESET, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    (pw = account_find(proc_user(PROC_CATALOGD))) != NULL)
 		give_dir(mine, ".", pw);
 	close(mine);
 }
@@ -189,8 +216,11 @@ char *
 shared_take_reset(void)
 {
 	size_t	 len;
-	char	*text = text_read(RESET, RESET_MAX, &len, NULL);
+	char	*text;
 
+	if (!has_trusted_reset(AT_FDCWD))
+		return NULL;
+	text = text_read(RESET, SHARED_RESET_MAX, &len, NULL);
 	if (text != NULL && unlink(RESET) == -1)
 		log_warn("cannot remove " RESET);
 	return text;

@@ -10,6 +10,8 @@
 
 #include "discod/provision/provision.h"
 
+#define SHARED_RESET_MAX	4096	/* bytes in acl-bootstrap-reset */
+
 /* Before the import: moves our files aside if Consul's are newer. */
 void shared_prepare(const struct provision *, int data, int mine);
 
@@ -17,10 +19,11 @@ void shared_prepare(const struct provision *, int data, int mine);
 void shared_finish(const struct provision *, int data, int mine);
 
 /*
- * At a reload: moves an acl-bootstrap-reset file to where catalogd reads it.
+ * Moves an acl-bootstrap-reset file to where catalogd reads it, if it belongs
+ * to root, the agent's user or the directory's owner.
  * data is -1 if the agent has no data directory.
  */
-void shared_reload(const struct provision *, int data);
+void shared_move_reset(const struct provision *, int data);
 /*
  * For -dev, which has no data directory: removes that file from the working
  * directory and returns its text, which the caller frees, or NULL.

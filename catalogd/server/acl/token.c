@@ -1,19 +1,12 @@
 /*
  * ACL.Token*, and how the first token is made.
- *
- * Who lost all tokens that may write ACLs makes a new first one: he writes the
- * index that the refusal names into the file acl-bootstrap-reset, in the folder
- * catalog/ of the leader's data directory, where catalogd can read it.  The
- * file is removed once it was used, for it would allow the same again after a
- * restore.
  */
-#include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/bootstrap_reset.h"
 #include "catalogd/server/acl/templated.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/authz.h"
@@ -21,65 +14,24 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_acl_hash.h"
-#include "common/base/charset.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"
 
-#define RESET_FILE	"acl-bootstrap-reset"
-#define RESET_MAX	4096
-
 /* ---- the first one ---- */
-
-static char *
-reset_path(const struct server *srv)
-{
-	char *path = NULL;
-
-	if (!str_empty(srv->dir))
-		xasprintf(&path, "%s/" RESET_FILE, srv->dir);
-	return path;
-}
-
-/* The index in the file; 0: there is none. */
-static uint64_t
-reset_index(const struct server *srv, const char *path)
-{
-	const char *p;
-	uint64_t index = 0;
-	size_t len;
-	char *text;
-
-	if (path == NULL && str_empty(srv->conf.acl.reset))
-		return 0;
-	if (path == NULL)
-		text = xstrdup(srv->conf.acl.reset);	/* -dev */
-	else if ((text = text_read(path, RESET_MAX, &len, NULL)) == NULL) {
-		if (errno != ENOENT)
-			log_warn("acl: cannot read %s", RESET_FILE);
-		return 0;
-	}
-	for (p = text; isspace((unsigned char)*p); p++)
-		;
-	if (isdigit((unsigned char)*p))
-		index = strtoull(p, NULL, 10);
-	else
-		log_warnx("acl: %s does not contain a reset index", RESET_FILE);
-	free(text);
-	return index;
-}
 
 /* May there be a first token?  *given: the index that allows another one. */
 static bool
-bootstrap_allowed(const struct server *srv, const char *path, uint64_t *given,
-    struct reply *r)
+bootstrap_allowed(struct server *srv, uint64_t *given, struct reply *r)
 {
 	uint64_t done = store_acl_reset_index(srv->store);
 
 	*given = 0;
 	if (done == 0)
 		return true;
-	if ((*given = reset_index(srv, path)) == 0)
+	if (!bootstrap_reset_await(srv, r))
+		return false;
+	if ((*given = bootstrap_reset_index(srv)) == 0)
 		reply_error(r, ERR_ACL_BOOTSTRAPPED " (reset index: "
 		    "%llu)", (unsigned long long)done);
 	else if (*given != done)
@@ -134,22 +86,18 @@ acl_bootstrap_tokens_write(struct server *srv, void *arg, struct wbuf *entry,
 {
 	struct acl_bootstrap_request *req = arg;
 	uint64_t given;
-	char *path;
 
 	if (!acl_primary(srv)) {
 		reply_error(r, ERR_ACL_DISABLED);
 		return;
 	}
-	path = reset_path(srv);
-	if (bootstrap_allowed(srv, path, &given, r) &&
+	if (bootstrap_allowed(srv, &given, r) &&
 	    secret_fits(srv, req->secret, r)) {
-		if (path != NULL)
-			srv->env.remove_file(path, srv->env.arg);
+		bootstrap_reset_remove(srv);
 		bootstrap_entry(srv, req->secret, given, entry);
 		r->author = xstrdup(given == 0 ? "the bootstrap" :
-		    "the bootstrap, after a reset by " RESET_FILE);
+		    "the bootstrap, after a reset by " BOOTSTRAP_RESET_FILE);
 	}
-	free(path);
 }
 
 /* ---- reading ---- */

@@ -74,6 +74,11 @@ struct server_env {
 	 * to vault_files_arrived().
 	 */
 	void	(*read_ca_files)(void *arg);
+	/*
+	 * Optional.  Asks discod to look for acl-bootstrap-reset.  The result
+	 * goes to bootstrap_reset_looked().
+	 */
+	void	(*look_for_reset)(void *arg);
 	/* Makes gossipd treat a failed member as one that left. */
 	void	(*force_leave)(const char *node, void *arg);
 	/*

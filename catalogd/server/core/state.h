@@ -123,6 +123,7 @@ struct server {
 	struct index_times	*index_times;	/* core/index_time.c */
 	struct told		*told;		/* core/history_log.c */
 	struct http_client	*http;		/* core/http_client.c */
+	struct bootstrap_reset	*reset;		/* acl/bootstrap_reset.c */
 	struct reconciler	*reconciler;	/* cluster/reconcile.c */
 	struct membership	*membership;	/* cluster/autopilot.c */
 	struct health_poll	*health_poll;	/* cluster/health_poll.c */
