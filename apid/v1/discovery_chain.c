@@ -14,52 +14,6 @@
 #include "common/types/chain.h"
 
 static void
-replace_id(char **id, const char *old, const char *new)
-{
-	if (strcmp(str_or(*id, ""), old) == 0)
-		str_set(id, new);
-}
-
-/* A later version of Consul has done this already. */
-static void
-modernize_target(struct chain_target_pair *pair, struct chain_resolver *r)
-{
-	char	*old = chain_target_id(&pair->val, false);
-	char	*new = chain_target_id(&pair->val, true);
-
-	replace_id(&pair->key, old, new);
-	replace_id(&pair->val.id, old, new);
-	replace_id(&r->target, old, new);
-	for (size_t i = 0; r->failover != NULL && i < r->failover->targets.n;
-	    i++)
-		replace_id(&r->failover->targets.item[i], old, new);
-	if (pair->val.timeout == 0)
-		pair->val.timeout = r->timeout;
-	free(old);
-	free(new);
-}
-
-/* Gives a chain that is one resolver the form of CONSUL_CHAIN_FORM. */
-static void
-modernize(struct chain *c)
-{
-	struct chain_node_pair	*node = c->nodes.item;
-	struct chain_resolver	*resolver;
-
-	if (c->nodes.n != 1 || (resolver = node->val.resolver) == NULL)
-		return;
-	for (size_t i = 0; i < c->targets.n; i++)
-		modernize_target(&c->targets.item[i], resolver);
-	c->is_default = resolver->is_default && c->targets.n == 1 &&
-	    strcmp(str_or(c->targets.item[0].val.service, ""),
-	    str_or(c->service, "")) == 0;
-	free(node->key);
-	xasprintf(&node->key, "resolver:%s", str_or(resolver->target, ""));
-	str_set(&c->start, node->key);
-	str_set(&node->val.name, resolver->target);
-}
-
-static void
 on_chain(struct request *r, const uint8_t *body, size_t len)
 {
 	struct chain_response	 a;
@@ -72,7 +26,7 @@ on_chain(struct request *r, const uint8_t *body, size_t len)
 		reply_struct(r, &chain_response_schema, body, len);
 		return;
 	}
-	modernize(&a.chain);
+	chain_modernize(&a.chain);
 	jw = json_of(r);
 	schema_json_encode(&chain_response_schema, &a, jw);
 	schema_clear(&chain_response_schema, &a);

@@ -20,7 +20,7 @@
 #define BY_STORE(id, ...) extern const struct server_method id##_method;
 #include "common/privsep/method.def"
 
-static const struct server_method refused_method = { .any_dc = true };
+static const struct server_method refused_method = { 0 };
 
 const struct server_handler server_handlers[METHODS] = {
 #define BY_STORE(id, name, access, door, right, request, ...)		\

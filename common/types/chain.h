@@ -20,6 +20,8 @@ SCHEMA_DECLARE(chain_overrides, CHAIN_OVERRIDES)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STR, , compile_dc, "EvaluateInDatacenter", 0, NULL)	\
+	/* Consul sends this from 1.11, but it can be empty. */		\
+	F(T, ANY, , compile_partition, "EvaluateInPartition", S_OPT, NULL) \
 	CHAIN_OVERRIDES(F, T)						\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(chain_request, CHAIN_REQUEST)
@@ -55,6 +57,7 @@ SCHEMA_DECLARE(chain_node, CHAIN_NODE)
 #define CHAIN_TARGET(F, T)						\
 	F(T, STR, , id, "ID", S_OMIT, NULL)				\
 	ENTRY_SERVICE(F, T)						\
+	F(T, STR, , partition, "Partition", S_OPT|S_NOJSON, NULL)	\
 	F(T, STR, , datacenter, "Datacenter", S_OMIT, NULL)		\
 	F(T, STRUCT, mesh_gateway, gateway, "MeshGateway", 0, NULL)	\
 	F(T, STRUCT, entry_subset, selection, "Subset", 0, NULL)	\
@@ -73,6 +76,7 @@ char *chain_target_id(const struct chain_target *, bool with_partition);
 #define CHAIN(F, T)							\
 	F(T, STR, , service, "ServiceName", 0, NULL)			\
 	F(T, STR, , ns, "Namespace", 0, NULL)				\
+	F(T, STR, , partition, "Partition", S_OPT|S_NOJSON, NULL)	\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , hash, "CustomizationHash", S_OMIT, NULL)		\
 	LATER_FIELD(F, T, BOOL, is_default, "Default")			\
@@ -83,6 +87,9 @@ char *chain_target_id(const struct chain_target *, bool with_partition);
 	F(T, MAP, chain_node, nodes, "Nodes", S_OMIT, NULL)		\
 	F(T, MAP, chain_target, targets, "Targets", S_OMIT, NULL)
 SCHEMA_DECLARE(chain, CHAIN)
+
+/* Gives a chain that is one resolver the form of CONSUL_CHAIN_FORM. */
+void chain_modernize(struct chain *);
 
 #define CHAIN_RESPONSE(F, T)						\
 	F(T, STRUCT, chain, chain, "Chain", 0, NULL)			\

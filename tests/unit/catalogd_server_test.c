@@ -195,7 +195,7 @@ START_TEST(register_errors_have_their_texts)
 	ck_assert_str_eq(ERR,
 	    "check node \"x2\" does not match node \"x1\"");
 	r = node_request("x1", "1.1.1.1");
-	r.datacenter = NULL;
+	r.datacenter = S("nowhere");
 	ck_assert_str_eq(ERR, "No path to datacenter");
 	ck_assert_uint_eq(count_nodes(&w), 0);
 	world_clear(&w);

@@ -388,6 +388,8 @@ reply_chain(const struct server *srv, const struct chain_request *q,
 
 	xasprintf(&trust_domain, "%s" CA_DOMAIN_END, cluster);
 	error = compile(srv, q, trust_domain, &response.chain);
+	if (error == NULL && q->compile_partition.n > 0)
+		chain_modernize(&response.chain);
 	META_PUT(&response, meta);
 	if (error != NULL)
 		reply_error(r, ERR_NO_CHAIN "%s: %s", q->name, error);

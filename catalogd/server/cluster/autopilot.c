@@ -983,4 +983,4 @@ membership_free(struct server *srv)
 
 /* ---- how each is carried out ---- */
 
-ANSWER_METHOD(status_disco_server, .here = true, .any_dc = true)
+ANSWER_METHOD(status_disco_server, .here = true)

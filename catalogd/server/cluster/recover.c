@@ -308,7 +308,7 @@ operator_transfer_leader_read(struct server *srv, const void *arg,
 
 /* ---- how each is carried out ---- */
 
-ANSWER_METHOD(agent_raft_recover, .here = true, .any_dc = true)
+ANSWER_METHOD(agent_raft_recover, .here = true)
 const struct server_method operator_raft_remove_id_method = {
 	.read = operator_raft_remove_read
 };

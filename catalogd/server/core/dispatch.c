@@ -63,6 +63,17 @@
 
 /* ---- running one ---- */
 
+/* Later versions of Consul leave it empty to mean the local datacenter. */
+static void
+default_datacenter(struct server_call *c)
+{
+	size_t offset = schema_offset(c->schema, "Datacenter");
+
+	if (offset != SIZE_MAX)
+		str_set((void *)((char *)c->req + offset),
+		    c->srv->agent.datacenter);
+}
+
 static bool
 call_decode(struct server_call *c, struct reply *r)
 {
@@ -88,6 +99,8 @@ call_decode(struct server_call *c, struct reply *r)
 		    "malformed body"));
 		return false;
 	}
+	if (str_empty(c->head.datacenter))
+		default_datacenter(c);
 	if (raw_rules_have_nul(c->method, c->body, c->len)) {
 		reply_error(r, "the ACL rules contain a NUL byte");
 		return false;
@@ -167,12 +180,6 @@ call_refused(struct server_call *c, struct reply *r)
 	if (c->method->by == METHOD_BY_NOBODY && !is_remote(c)) {
 		reply_error(r, "%s",
 		    c->srv->upcalls->unsupported(c->method->name));
-		return true;
-	}
-	/* A request without Datacenter is refused. */
-	if (c->schema != NULL && !c->how->any_dc &&
-	    str_empty(c->head.datacenter)) {
-		reply_error(r, ERR_NO_DC_PATH);
 		return true;
 	}
 	return false;

@@ -90,7 +90,6 @@ struct server_method {
 	bool		 pure;		/* see read() */
 	bool		 here;		/* any server responds, leader or not */
 	bool		 leader;	/* a read that ignores AllowStale */
-	bool		 any_dc;	/* Datacenter may be empty */
 	bool		 yes;		/* a successful write returns true */
 };
 

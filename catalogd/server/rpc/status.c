@@ -314,10 +314,10 @@ internal_event_fire_read(struct server *srv, const void *arg,
 /* ---- how each is carried out ---- */
 
 ANSWER_METHOD(internal_event_fire, .here = true, .judge = judge_event)
-ANSWER_METHOD(status_ping, .here = true, .any_dc = true)
-ANSWER_METHOD(status_leader, .here = true, .any_dc = true)
-ANSWER_METHOD(status_peers, .here = true, .any_dc = true)
-ANSWER_METHOD(status_raft_stats, .here = true, .any_dc = true)
+ANSWER_METHOD(status_ping, .here = true)
+ANSWER_METHOD(status_leader, .here = true)
+ANSWER_METHOD(status_peers, .here = true)
+ANSWER_METHOD(status_raft_stats, .here = true)
 ANSWER_METHOD(operator_raft_configuration)
 ANSWER_METHOD(operator_autopilot_configuration)
 WRITE_METHOD(operator_autopilot_set)
