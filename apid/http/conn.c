@@ -7,6 +7,9 @@
  * catalogd has confirmed its token, because a token can be made up.  Only
  * candidates are closed to make room.
  *
+ * Unless that key is set, TLS connections have a separate and higher limit.  A
+ * client that shares one HTTP/2 connection to Consul needs one per watch here.
+ *
  * A client has REQUEST_MAX_MS to send a whole request.  A request that is not
  * answered at once is pending: the library looks for its answer each time it
  * runs.  After PENDING_ROUNDS of that it is suspended, until request_answered()
@@ -47,6 +50,8 @@
 #define CANDIDATES_PART	32	/* of all connections can be candidates */
 #define CANDIDATE_MS	5000	/* for a candidate to send a request */
 #define USER_CONNS_MIN	32	/* that a user of the Unix socket always gets */
+#define TLS_CONNS_MAX	1000	/* for an address, by default */
+#define TLS_CONNS_PART	3	/* of all connections, if that is less */
 #define CANDIDATES	"connections beyond the limit"
 #define NO_TOKEN	"clients without a token"
 #define ALIASES		"the group of loopback addresses other than 127.0.0.1"
@@ -199,6 +204,23 @@ conn_await_request(struct conn *c)
 
 /* ---- who has too many ---- */
 
+size_t
+conn_address_limit(const struct conn *c)
+{
+	size_t	plain = c->apid->http.max_conns_per_client;
+	size_t	part = c->apid->server->conns_max / TLS_CONNS_PART;
+
+	if (!c->apart || !c->apid->http.tls_conns_apart || part < plain)
+		return plain;
+	return part < TLS_CONNS_MAX ? part : TLS_CONNS_MAX;
+}
+
+static struct peers *
+peers_of(const struct conn *c)
+{
+	return c->apart ? c->apid->server->tls_peers : c->apid->server->peers;
+}
+
 /* Returns the limit that the connections from this address share. */
 static struct limit **
 limit_of(const struct conn *c)
@@ -321,7 +343,7 @@ bool
 conn_admit(struct conn *c, const char *accessor)
 {
 	struct limit		*own = *limit_of(c);
-	uint64_t		 max = c->apid->http.max_conns_per_client;
+	uint64_t		 max = conn_address_limit(c);
 	struct owner_name	 o;
 	char			 buf[CLIENT_OWNER_MAX];
 	const char		*owner = owner_of_token(&o, accessor);
@@ -355,10 +377,9 @@ excess_begin(struct conn *c, const struct sockaddr_storage *addr)
 	uint64_t	 hidden;
 
 	if (peer_take_refusal(c->peer, ev_now(a->ev), &hidden))
-		log_warnx("%s has more than %llu connections; rejecting new "
+		log_warnx("%s has more than %zu connections; rejecting new "
 		    "ones (see limits.http_max_conns_per_client)",
-		    addr_ip(addr, ip, sizeof(ip)),
-		    (unsigned long long)a->http.max_conns_per_client);
+		    addr_ip(addr, ip, sizeof(ip)), conn_address_limit(c));
 	c->excess = ev_timer_new(a->ev, candidate_cut, c);
 	candidate_begin(c);
 }
@@ -417,7 +438,7 @@ count(struct conn *c, const struct sockaddr *sa)
 {
 	struct apid		*a = c->apid;
 	struct sockaddr_storage	 ss;
-	size_t			 n, max = a->http.max_conns_per_client;
+	size_t			 n, max;
 
 	if (c->listener->kind == SOCK_WATCHES) {
 		set_origin(c, "the agent's watches");
@@ -428,8 +449,14 @@ count(struct conn *c, const struct sockaddr *sa)
 		return;
 	}
 	set_origin(c, addr_is_loopback_alias(&ss) ? ALIASES : NO_ALIASES);
-	c->peer = peer_came(a->server->peers, &ss);
-	n = peers_conns(a->server->peers, &ss);
+	c->apart = a->http.tls_conns_apart &&
+	    c->listener->kind == SOCK_HTTPS_TCP;
+	c->peer = peer_came(peers_of(c), &ss);
+	max = conn_address_limit(c);
+	n = peer_conns(c->peer);
+	/* These are from before a reload that has set the limit. */
+	if (!a->http.tls_conns_apart)
+		n += peers_conns(a->server->tls_peers, &ss);
 	if (*limit_of(c) == NULL)
 		*limit_of(c) = limit_new(LIMIT_http_connections_per_address, 0);
 	if (max > 0 && n > max)
@@ -446,7 +473,7 @@ uncount(struct conn *c)
 		limit_free(*limit_of(c));
 		*limit_of(c) = NULL;
 	}
-	peer_left(c->apid->server->peers, c->peer);
+	peer_left(peers_of(c), c->peer);
 }
 
 static void

@@ -25,6 +25,7 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
+	bool			 apart;		/* The peer is in tls_peers. */
 	struct limit_share	 origin;	/* in the server's limit */
 	struct limit_share	 share;		/* in its address's limit */
 	uint64_t		 token_hash;	/* of the owner's token, or 0 */
@@ -51,6 +52,7 @@ struct http_server {
 						   wait for a certificate */
 	size_t			 nparked;
 	struct peers		*peers;		/* connections per address */
+	struct peers		*tls_peers;	/* those that count apart */
 	struct limit		*origins;	/* see conn_has_room() */
 	struct handshakes	*handshakes;	/* NULL before HTTPS listens */
 	TAILQ_HEAD(, conn)	 waiting, candidates, quiet;
@@ -71,6 +73,8 @@ void conn_notify(void *arg, struct MHD_Connection *, void **ctx,
  * share a budget with the rest of the clients.
  */
 bool conn_has_room(struct apid *, const struct sockaddr *);
+/* Returns how many connections of this kind an address may have, or 0. */
+size_t conn_address_limit(const struct conn *);
 /* Returns our state for the library's connection, or NULL. */
 struct conn *conn_of(struct MHD_Connection *);
 /* Starts and stops the time limit for receiving a complete request. */

@@ -406,8 +406,7 @@ refuse_excess(struct request *r)
 		return false;
 	condition_fail(CONDITION_CALLER_REFUSED, client_owner(r, NULL, owner),
 	    "The requests got status 429, because their address has more than "
-	    "%llu connections.",
-	    (unsigned long long)r->apid->http.max_conns_per_client);
+	    "%zu connections.", conn_address_limit(c));
 	add_header(r, "Connection", "close");
 	if (client_is_near(r) && r->listener->kind != SOCK_SIDECAR_TCP)
 		socket_header(r);
@@ -602,6 +601,7 @@ http_server_new(void)
 
 	SLIST_INIT(&s->listeners);
 	s->peers = peers_new(sizeof(struct limit *));
+	s->tls_peers = peers_new(sizeof(struct limit *));
 	s->origins = limit_new(LIMIT_http_connections, 0);
 	s->bodies = limit_new(LIMIT_http_request_memory, BODIES_MAX);
 	rng_seed_os(&rng);

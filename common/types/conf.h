@@ -339,6 +339,8 @@ const char *conf_collector(const struct conf_metrics *, enum collector);
 	F(T, STRS, , browser_hosts, "browser_hosts", 0, NULL) /* names that
 					browsers may use for the agent */ \
 	F(T, UINT, , max_conns_per_client, "max_conns_per_client", 0, NULL) \
+	/* TLS connections have a limit of their own. */		\
+	F(T, BOOL, , tls_conns_apart, "tls_conns_apart", 0, NULL)	\
 	F(T, DUR, , max_query_time, "max_query_time", 0, NULL)		\
 	F(T, UINT, , response_max, "response_max", 0, NULL)		\
 	F(T, UINT, , kv_max_value_size, "kv_max_value_size", 0, NULL)	\

@@ -559,6 +559,7 @@ build_http(const struct build *b)
 	strs_copy(&h->allow_write_from, &v->v[KEY_HTTP_WRITE_FROM].list);
 	strs_copy(&h->browser_hosts, &v->v[KEY_HTTP_HOSTS].list);
 	h->max_conns_per_client = limit(v, KEY_LIM_HTTP_CONNS);
+	h->tls_conns_apart = !v_set(v, KEY_LIM_HTTP_CONNS);
 	h->max_query_time = v_num(v, KEY_MAX_QUERY_TIME);
 	h->response_max = response_max(v);
 	h->kv_max_value_size = limit(v, KEY_LIM_KV);
