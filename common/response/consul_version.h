@@ -74,6 +74,8 @@ enum consul_change {
 	CONSUL_LONG_TOKENS,
 	/* Reading an unknown token or policy gives 404 instead of 403. */
 	CONSUL_ACL_READ_404,
+	/* A command's error for a missing ACL object has more phrases. */
+	CONSUL_MISSING_PHRASES,
 	/* Deleting an unknown ACL object gives 404 instead of 200. */
 	CONSUL_ACL_DELETE_404,
 	/* The node's metadata has "consul-version". */

@@ -148,6 +148,20 @@ unknown_json(const struct bytes *map, struct jw *w)
 	json_free(tree);
 }
 
+/*
+ * Such a field is a pointer in later versions of Consul.  They return an empty
+ * object that was written, and Terraform plans a change if it is missing.
+ */
+static bool
+shows_empty_object(const struct schema_field *f, const void *p,
+    const struct jw *w)
+{
+	const struct bytes	*b = p;
+
+	return f->kind == K_ANY && (f->flags & S_OPT) && b->n == 1 &&
+	    b->p[0] == 0x80 && jw_follows(w) > S_SINCE_MINOR(0);
+}
+
 void
 schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 {
@@ -166,6 +180,8 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 		    S_SINCE_MINOR(flags) <= jw_follows(w);
 		if (since && !(flags & S_RENAMED))
 			flags &= ~(unsigned)(flags & S_NOJSON ? S_NOJSON : S_OMIT);
+		if (shows_empty_object(f, p, w))
+			flags &= ~(unsigned)S_OMIT;
 		if ((flags & skip) ||
 		    ((flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
 			continue;
@@ -519,7 +535,9 @@ field_named(const struct schema_field *f, const char *key, size_t n, bool fold)
 {
 	const char	*a;
 
-	if (f->flags & (S_NOJSON | S_UNKNOWN))
+	/* A client may send back a field that only later versions show. */
+	if ((f->flags & S_UNKNOWN) ||
+	    ((f->flags & S_NOJSON) && f->flags < S_SINCE(9)))
 		return false;
 	if (same_key(f->name, key, n, fold))
 		return true;

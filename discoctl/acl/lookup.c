@@ -7,7 +7,10 @@
 #include <string.h>
 
 #include "common/acl/acl.h"
+#include "common/base/stamp.h"
 #include "common/base/util.h"
+#include "common/response/consul_version.h"
+#include "common/types/errors.h"
 #include "discoctl/acl/acl.h"
 
 #define UUID_LEN 36
@@ -123,6 +126,15 @@ acl_id_of(struct ctl *c, const struct acl_kind *k, const char *start,
 	return copy;
 }
 
+/* Scripts for later versions of Consul search the error for these phrases. */
+static void
+say_missing(const struct acl_kind *k)
+{
+	if (consul_version_has(stamp_version(), CONSUL_MISSING_PHRASES))
+		fprintf(stderr, "(%s not found; %s does not exist: "
+		    ERR_ACL_NOT_FOUND ")\n", k->name, k->name);
+}
+
 static char *
 id_of_name(struct ctl *c, const struct acl_kind *k, const char *name,
     const char *what)
@@ -138,6 +150,7 @@ id_of_name(struct ctl *c, const struct acl_kind *k, const char *name,
 	else {
 		say_what(what);
 		fprintf(stderr, "No such %s with name %s\n", k->name, name);
+		say_missing(k);
 	}
 	answer_free(&ans);
 	return id;
@@ -172,6 +185,7 @@ acl_read(struct ctl *c, const struct acl_kind *k, const char *id,
 	fprintf(stderr, "%c%s not found with %s \"%s\"\n",
 	    toupper((unsigned char)k->name[0]), k->name + 1,
 	    str_empty(id) ? "name" : "ID", str_empty(id) ? name : id);
+	say_missing(k);
 	return -1;
 }
 

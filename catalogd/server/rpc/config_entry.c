@@ -320,6 +320,32 @@ may_expose(const struct server *srv, const struct acl *acl,
 	    acl_writes_all(acl, ACL_SERVICE);
 }
 
+/*
+ * Returns true for an exact copy of a stored entry with LegacyMeta.  Any other
+ * entry with that field is refused, because writing it would drop the field.
+ */
+static bool
+is_legacy_copy(const struct server *srv, const struct config_entry *e)
+{
+	const struct config_entry	*old;
+	struct jw			*given, *stored;
+	bool				 has_meta = false, same;
+
+	for (size_t i = 0; i < e->sources.n; i++)
+		has_meta |= e->sources.item[i].meta.n > 0;
+	if (!has_meta || (old = store_config(srv->store, e->kind,
+	    str_or(e->name, ""))) == NULL)
+		return false;
+	given = jw_new(false);
+	stored = jw_new(false);
+	config_entry_to_json(e, given);
+	config_entry_to_json(old, stored);
+	same = strcmp(jw_text(given, NULL), jw_text(stored, NULL)) == 0;
+	jw_free(given);
+	jw_free(stored);
+	return same;
+}
+
 static void
 config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
     struct reply *r)
@@ -329,7 +355,8 @@ config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
 
 	if (!decode_entry(req, &e, r))
 		return;
-	if (!config_refuse(r, config_entry_check(&e))) {
+	if (is_legacy_copy(srv, &e) ||
+	    !config_refuse(r, config_entry_check(&e))) {
 		if ((warning = config_entry_warning(&e)) != NULL)
 			log_owned(LOG_ACCEPTED, e.name, ev_now(srv->ev),
 			    LOG_L_WARN, "config entry %s/%s: %s", e.kind,
