@@ -9,15 +9,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/file.h"
 #include "common/base/image.h"
+#include "common/base/mounts.h"
 #include "common/base/util.h"
 #include "discoctl/commands.h"
 #include "discoctl/entry_point.h"
 
 #define STATUS_CANNOT_RUN	127	/* as in a shell */
 #define DEFAULT_COMMAND		"default-agent"	/* see mk/image */
-#define MOUNTS_MAX		(16u << 20)
 
 static bool
 is_shell(const char *name)
@@ -56,6 +55,23 @@ is_empty(const char *path)
 	return empty;
 }
 
+/* The engine makes an anonymous volume because the image declares one. */
+static bool
+has_mount(void)
+{
+	char	*table = mounts_read();
+	bool	 declared, found;
+
+	if (table == NULL)
+		return true;
+	declared = image_is_consul() &&
+	    mounts_kind(table, "/consul/data") == MOUNT_ANONYMOUS;
+	found = mounts_count(table, "/consul") > (declared ? 1 : 0) ||
+	    (image_is_consul() && mounts_count(table, "/data") > 0);
+	free(table);
+	return found;
+}
+
 /* Returns true if the container has no configuration, data or volume for them. */
 static bool
 is_unconfigured(void)
@@ -65,17 +81,11 @@ is_unconfigured(void)
 		"CONSUL_CLIENT", "CONSUL_CLIENT_INTERFACE",
 		"CREDENTIALS_DIRECTORY"
 	};
-	char				*mounts;
-	bool				 mounted;
 
 	for (size_t i = 0; i < NELEM(variables); i++)
 		if (!str_empty(getenv(variables[i])))
 			return false;
-	mounts = file_read("/proc/self/mounts", MOUNTS_MAX, NULL);
-	mounted = mounts == NULL || strstr(mounts, " /consul ") != NULL ||
-	    strstr(mounts, " /consul/") != NULL;
-	free(mounts);
-	return !mounted && is_empty("/consul/config") &&
+	return !has_mount() && is_empty("/consul/config") &&
 	    is_empty("/consul/data") && is_empty("/data");
 }
 
@@ -88,7 +98,9 @@ exec_default_agent(void)
 		    "has no access control and loses its data when it stops\n");
 		execlp("consul", "consul", "agent", "-dev", "-client=0.0.0.0",
 		    (char *)NULL);
-	} else
+	} else if (image_is_consul())
+		execlp("consul", "consul", "agent", (char *)NULL);
+	else
 		execlp("consul", "consul", "agent", "-data-dir", "/data",
 		    (char *)NULL);
 	fprintf(stderr, "cannot run consul: %s; add its directory to PATH\n",

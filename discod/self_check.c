@@ -8,10 +8,13 @@
 #include <string.h>
 
 #include "common/base/duration.h"
+#include "common/base/image.h"
+#include "common/base/mounts.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/sockaddr/sockaddr.h"
 #include "discod/config/cert_check.h"
+#include "discod/config/config_int.h"
 #include "discod/host.h"
 #include "discod/listen.h"
 #include "discod/next_start.h"
@@ -115,6 +118,32 @@ check_secrets(const struct config *cfg)
 	strs_clear(&files);
 }
 
+static void
+check_volume(const struct config *cfg)
+{
+	static const char *const places[] = {
+		[MOUNT_NONE] = "is not on a volume",
+		[MOUNT_ANONYMOUS] = "is on an anonymous volume, which the next "
+		    "container does not get after \"docker compose down\" or "
+		    "\"docker rm\"",
+		[MOUNT_TEMPORARY] = "is on a tmpfs or an emptyDir",
+		[MOUNT_LASTING] = NULL
+	};
+	const char	*place;
+	char		*table, *dir;
+
+	if (!image_active() || cfg->agent.dev ||
+	    !v_bool(cfg->values, KEY_SERVER) || (table = mounts_read()) == NULL)
+		return;
+	dir = realpath(cfg->data_dir, NULL);
+	place = places[mounts_kind(table, str_or(dir, cfg->data_dir))];
+	if (place != NULL)
+		condition_set(CONDITION_DATA_IN_CONTAINER, cfg->data_dir,
+		    "The data directory %s.", place);
+	free(dir);
+	free(table);
+}
+
 void
 self_check_configuration(struct parent *p)
 {
@@ -123,6 +152,7 @@ self_check_configuration(struct parent *p)
 	next_start_loaded(p, NULL);
 	check_template(&p->cfg);
 	check_exposure(&p->cfg);
+	check_volume(&p->cfg);
 	check_address(p);
 	p->cert_ends_s = config_expiring(&p->cfg, true, &lines);
 	strs_clear(&lines);

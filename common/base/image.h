@@ -18,4 +18,11 @@ image_active(void)
 	return !str_empty(getenv(IMAGE_VARIABLE));
 }
 
+/* Returns true in localhost/consul, which declares Consul's volume. */
+static inline bool
+image_is_consul(void)
+{
+	return str_equal(getenv(IMAGE_VARIABLE), "consul");
+}
+
 #endif

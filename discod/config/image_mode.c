@@ -12,6 +12,7 @@
 
 #include "common/base/file.h"
 #include "common/base/image.h"
+#include "common/base/mounts.h"
 #include "common/base/util.h"
 #include "common/sockaddr/sockaddr.h"
 #include "discod/config/image_mode.h"
@@ -22,7 +23,6 @@
 #define DATA_VARIABLE	"CONSUL_DATA_DIR"
 #define LOCAL_VARIABLE	"CONSUL_LOCAL_CONFIG"
 #define LOCAL_FILE	"local.json"
-#define MOUNTS_MAX	(16u << 20)
 
 static const struct address_option {
 	enum key	 key;
@@ -148,17 +148,23 @@ image_options(struct values *v, struct problems *p)
 	}
 }
 
-/* Agents of both disco and Consul create this subdirectory. */
 static bool
-holds_data(const char *dir)
+has_entry(const char *dir, const char *name)
 {
 	char	*path;
 	bool	 found;
 
-	xasprintf(&path, "%s/serf", dir);
+	xasprintf(&path, "%s/%s", dir, name);
 	found = access(path, F_OK) == 0;
 	free(path);
 	return found;
+}
+
+/* Agents of both disco and Consul create this subdirectory. */
+static bool
+holds_data(const char *dir)
+{
+	return has_entry(dir, "serf");
 }
 
 static bool
@@ -171,17 +177,16 @@ is_consul_volume(const char *dir)
 	    a.st_dev == b.st_dev && a.st_ino == b.st_ino);
 }
 
-/* The image declares only OWN_VOLUME, so such a mount is the user's choice. */
+/* Returns true for a volume that is the user's choice, and not the image's. */
 static bool
 consul_volume_mounted(void)
 {
-	char *mounts = file_read("/proc/self/mounts", MOUNTS_MAX, NULL);
-	bool found = mounts != NULL &&
-	    (strstr(mounts, " " CONSUL_VOLUME " ") != NULL ||
-	    strstr(mounts, " /consul ") != NULL);
+	char		*table = mounts_read();
+	enum mount_kind	 kind = mounts_kind(str_or(table, ""), CONSUL_VOLUME);
 
-	free(mounts);
-	return found;
+	free(table);
+	return kind != MOUNT_NONE &&
+	    !(kind == MOUNT_ANONYMOUS && image_is_consul());
 }
 
 static void
@@ -204,6 +209,39 @@ is_option(const char *where)
 	    (where[0] == '-' || strcmp(where, DATA_VARIABLE) == 0);
 }
 
+/*
+ * Returns true if CONSUL_VOLUME is empty and the directory is not, or if only
+ * the directory has been used by disco.  Consul obeys a file's data_dir in a
+ * container that replaces the entry point, so its data counts too.
+ */
+static bool
+has_newer_data(const char *dir)
+{
+	return dir != NULL && !has_entry(CONSUL_VOLUME, "catalog") &&
+	    (has_entry(dir, "catalog") ||
+	    (holds_data(dir) && !holds_data(CONSUL_VOLUME)));
+}
+
+/* Overrides a file's data_dir, as the entry point of Consul's image does. */
+static void
+impose_consul_volume(struct values *v, struct strs *warnings,
+    struct problems *p)
+{
+	const char *dir = v_str(v, KEY_DATA_DIR);
+	const char *other = has_newer_data(dir) ? dir : OWN_VOLUME;
+
+	if (has_newer_data(other))
+		problem(p, NULL, "%s holds an agent's data, but this image's "
+		    "data_dir is " CONSUL_VOLUME "; add -data-dir=%s to use "
+		    "that data, or -data-dir=" CONSUL_VOLUME " to ignore it",
+		    other, other);
+	else if (dir != NULL && !is_consul_volume(dir))
+		warning(warnings, v_where(v, KEY_DATA_DIR), "data_dir is "
+		    "ignored, because this image keeps its data in "
+		    CONSUL_VOLUME "; to change that, use -data-dir");
+	values_text(v, KEY_DATA_DIR, CONSUL_VOLUME, NULL, p);
+}
+
 void
 image_data_dir(struct values *v, struct strs *warnings, struct problems *p)
 {
@@ -211,6 +249,11 @@ image_data_dir(struct values *v, struct strs *warnings, struct problems *p)
 
 	if (!image_active())
 		return;
+	if (image_is_consul() &&
+	    (dir == NULL || !is_option(v_where(v, KEY_DATA_DIR)))) {
+		impose_consul_volume(v, warnings, p);
+		return;
+	}
 	if (dir == NULL) {
 		supply_data_dir(v, p);
 		dir = v_str(v, KEY_DATA_DIR);
@@ -233,8 +276,11 @@ void
 image_check_default(const struct flags *f, const struct values *v,
     struct strs *warnings)
 {
-	if (!image_active() || f->nval != 1 || f->val[0].key != KEY_DATA_DIR ||
-	    f->ticket != NULL || v_bool(v, KEY_SERVER) ||
+	bool is_default = image_is_consul() ? f->nval == 0 :
+	    f->nval == 1 && f->val[0].key == KEY_DATA_DIR;
+
+	if (!image_active() || !is_default || f->ticket != NULL ||
+	    v_bool(v, KEY_SERVER) ||
 	    v->v[KEY_START_JOIN].list.n + v->v[KEY_RETRY_JOIN].list.n > 0)
 		return;
 	warning(warnings, NULL, "this agent is a client with no address to "
