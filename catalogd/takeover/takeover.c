@@ -17,6 +17,7 @@
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/takeover/fence.h"
+#include "common/takeover/loss.h"
 #include "common/types/errors.h"
 
 #define REVIEW_MS	200
@@ -52,10 +53,12 @@ struct survey {
 static bool
 is_blocked(const struct takeover *t)
 {
-	const struct trial_result	*r = trial_result(t->trial);
+	const struct trial_findings	*f = &trial_result(t->trial)->found;
 
-	return r->error != NULL ||
-	    (r->features != NULL && !t->state.accept_loss);
+	for (size_t i = 0; i < f->losses.n; i++)
+		if (!loss_is_accepted(&t->state, f->losses.item[i].key))
+			return true;
+	return f->error != NULL;
 }
 
 /* Returns true if this index covers what Consul had when this process began. */
@@ -139,7 +142,8 @@ note_wait(struct takeover *t, const struct takeover_decision *d)
 		    str_or(t->catalogd->conf.data_dir, ""));
 
 	if (text == NULL && d->consul_gone && is_blocked(t))
-		text = takeover_describe_loss(trial_result(t->trial));
+		text = takeover_describe_loss(trial_result(t->trial),
+		    &t->state);
 	if (text == NULL)
 		return;
 	if (t->waiting == NULL || strcmp(text, t->waiting) != 0)
@@ -309,6 +313,33 @@ takeover_on_vote(struct takeover *t, const struct imsg *m)
 /* ---- the lifecycle ---- */
 
 static void
+report_findings(const struct takeover *t)
+{
+	const struct trial_findings	*f = &trial_result(t->trial)->found;
+
+	if (f->doubts != NULL)
+		condition_set(CONDITION_IMPORT_DOUBTS, "", "%s", f->doubts);
+	else
+		condition_clear(CONDITION_IMPORT_DOUBTS, NULL);
+	for (size_t i = 0; i < f->losses.n; i++)
+		if (loss_is_accepted(&t->state, f->losses.item[i].key))
+			condition_set(CONDITION_ACCEPTED_LOSS,
+			    f->losses.item[i].key, "%s", f->losses.item[i].val);
+	for (size_t i = 0; i < f->variables.n; i++)
+		condition_set(CONDITION_VARIABLE_IGNORED,
+		    f->variables.item[i].key, "%s", f->variables.item[i].val);
+}
+
+static void
+on_trial_ended(void *arg)
+{
+	condition_clear(CONDITION_ACCEPTED_LOSS, NULL);
+	condition_clear(CONDITION_VARIABLE_IGNORED, NULL);
+	report_findings(arg);
+	review(arg);
+}
+
+static void
 on_dial(uint32_t id, const char *address, void *arg)
 {
 	struct takeover	*t = arg;
@@ -385,7 +416,7 @@ takeover_new(struct catalogd *c, char *err, size_t errlen)
 			free(t);
 			return NULL;
 		}
-		t->trial = trial_new(c->ev, &c->cat.ca, review, t);
+		t->trial = trial_new(c->ev, &c->cat, on_trial_ended, t);
 	}
 	env.tail = own_tail(t);
 	t->canvass = canvass_new(&env);
@@ -431,15 +462,6 @@ takeover_voter(const struct takeover *t)
 
 /* ---- reports and calls ---- */
 
-static void
-report_doubts(const struct trial_result *r)
-{
-	if (r->doubts != NULL)
-		condition_set(CONDITION_IMPORT_DOUBTS, "", "%s", r->doubts);
-	else
-		condition_clear(CONDITION_IMPORT_DOUBTS, NULL);
-}
-
 void
 takeover_report(const struct takeover *t)
 {
@@ -455,13 +477,13 @@ takeover_report(const struct takeover *t)
 		condition_set(CONDITION_TAKEOVER_BLOCKED, "", "%s", t->waiting);
 	if (t->voter == NULL)
 		return;
-	report_doubts(trial_result(t->trial));
+	report_findings(t);
 	if ((error = voter_disk_error(t->voter)) != 0)
 		condition_set(CONDITION_TAKEOVER_BLOCKED, "", "This server "
 		    "cannot write its copy of Consul's log: %s.",
 		    strerror(error));
-	if (is_blocked(t) &&
-	    (loss = takeover_describe_loss(trial_result(t->trial))) != NULL) {
+	loss = takeover_describe_loss(trial_result(t->trial), &t->state);
+	if (loss != NULL) {
 		condition_set(CONDITION_TAKEOVER_LOSS, "", "%s This server "
 		    "reports itself as unhealthy to autopilot.", loss);
 		free(loss);

@@ -7,6 +7,7 @@
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/takeover/fence.h"
+#include "common/takeover/loss.h"
 
 static char *
 describe_empty(const char *data_dir)
@@ -74,16 +75,18 @@ takeover_describe_wait(const struct takeover_decision *d, const char *data_dir)
 }
 
 char *
-takeover_describe_loss(const struct trial_result *r)
+takeover_describe_loss(const struct trial_result *r,
+    const struct takeover_state *state)
 {
-	char	*text = NULL;
+	char	*text = NULL, *list = loss_describe(&r->found.losses, state);
 
-	if (r->error != NULL)
+	if (r->found.error != NULL)
 		xasprintf(&text, "Consul's data cannot be imported: %s.",
-		    r->error);
-	else if (r->features != NULL)
+		    r->found.error);
+	else if (list != NULL)
 		xasprintf(&text, "Consul's data uses features that disco "
-		    "lacks. %s", r->features);
+		    "lacks. %s", list);
+	free(list);
 	return text;
 }
 
@@ -96,11 +99,13 @@ takeover_describe_outlook(const struct takeover_decision *d,
 
 	if (r->index == 0)
 		result = "has not been tried yet";
-	else if (r->error != NULL)
+	else if (r->found.error != NULL)
 		result = "would fail";
-	else if (r->features != NULL)
+	else if (r->found.losses.n > 0)
 		result = "would lose some features";
-	else if (r->doubts != NULL)
+	else if (r->found.variables.n > 0)
+		result = "would succeed, but see the finding variable-ignored";
+	else if (r->found.doubts != NULL)
 		result = "would succeed, but see the finding import-doubts";
 	xasprintf(&text, "A takeover %s. disco's servers have %zu of %zu "
 	    "votes. %s take over whenever no Consul server responds, even "

@@ -12,7 +12,8 @@
 char *takeover_describe_wait(const struct takeover_decision *,
     const char *data_dir);
 /* Returns what a takeover would lose, or NULL if it would lose nothing. */
-char *takeover_describe_loss(const struct trial_result *);
+char *takeover_describe_loss(const struct trial_result *,
+    const struct takeover_state *);
 /* Returns whether a takeover would succeed, and when it happens. */
 char *takeover_describe_outlook(const struct takeover_decision *,
     const struct trial_result *);

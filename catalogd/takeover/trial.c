@@ -1,15 +1,13 @@
 /*
  * The trial import.  See trial.h.
  *
- * The process writes one message to a pipe and exits: "E" and the error, or "F"
- * and the features.  The doubts and a NUL byte precede it.  All of that fits
- * into the pipe's buffer.
+ * The process writes its findings to a pipe and exits.  They fit into the pipe's
+ * buffer, because each kind of loss has only a few sentences.
  */
 #include <sys/wait.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -21,16 +19,20 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/takeover/ca_loss.h"
+#include "common/takeover/loss.h"
 
 #define DEADLINE_MS	600000
 #define INTERVAL_MS	600000
 /* A frequent trial is repeated after this, or 20 times its duration. */
 #define RETRY_MS	10000
 #define RETRY_FACTOR	20
+#define FINDINGS_MAX	16384	/* bytes */
+
+SCHEMA_DEFINE(trial_findings, TRIAL_FINDINGS)
 
 struct trial {
 	struct ev		*ev;
-	const struct conf_ca	*ca;
+	const struct conf_catalog *host;
 	struct worker		*worker;	/* NULL unless a trial runs */
 	struct ev_timer		*deadline;
 	int			 pipe;
@@ -43,35 +45,32 @@ static _Noreturn void
 try_import(const struct trial *t, const struct consul_copy *copy, int out)
 {
 	struct consul_summary	sum = { 0 };
+	struct trial_findings	found = { 0 };
 	struct wbuf		w;
 
 	log_set_level(LOG_L_ERR);
 	origin_try(copy, &sum);
-	(void)ca_loss_note(&sum, t->ca);
+	(void)ca_loss_note(&sum, &t->host->ca);
+	found.error = sum.error;
+	found.doubts = sum.doubts;
+	found.losses = sum.losses;
+	loss_find_variables(&sum, t->host, &found.variables);
 	wb_init(&w, 0);
-	wb_str(&w, str_or(sum.doubts, ""));
-	wb_u8(&w, 0);
-	wb_printf(&w, "%c%s", sum.error != NULL ? 'E' : 'F',
-	    str_or(sum.error, ""));
-	for (size_t i = 0; i < sum.features.n && sum.error == NULL; i++)
-		wb_printf(&w, "%s%s", i > 0 ? " " : "", sum.features.item[i]);
-	if (w.len > PIPE_BUF)
-		w.len = PIPE_BUF;
+	schema_encode(&trial_findings_schema, &found, &w);
 	_exit(fd_write_all(out, w.p, w.len) == -1);
 }
 
+/* The error is NULL if the process has delivered its findings. */
 static void
-end_trial(struct trial *t, const char *error, const char *features)
+end_trial(struct trial *t, const char *error)
 {
 	ev_timer_stop(t->deadline);
 	t->worker = NULL;
-	free(t->last.error);
-	free(t->last.features);
-	free(t->last.doubts);
+	schema_clear(&trial_findings_schema, &t->last.found);
 	t->last = t->running;
 	t->last.ended_ms = ev_now(t->ev);
-	t->last.error = xstrdup(error);
-	t->last.features = xstrdup(str_or(features, NULL));
+	if (error != NULL)
+		str_set(&t->last.found.error, error);
 	t->ended(t->arg);
 }
 
@@ -79,19 +78,16 @@ static void
 on_exited(int status, void *arg)
 {
 	struct trial	*t = arg;
-	char		 doubts[PIPE_BUF + 2] = "";
-	ssize_t		 n = read(t->pipe, doubts, PIPE_BUF);
-	const char	*text = doubts + strlen(doubts) + 1;
+	char		 buf[FINDINGS_MAX];
+	ssize_t		 n = read(t->pipe, buf, sizeof(buf));
 
 	close(t->pipe);
-	t->running.doubts = xstrdup(str_or(doubts, NULL));
-	if (status != 0 || n <= 0)
+	if (status != 0 || n <= 0 || schema_decode_all(&trial_findings_schema,
+	    buf, (size_t)n, &t->running.found, NULL) == -1)
 		end_trial(t, "the process ended without a result, perhaps for "
-		    "lack of memory", NULL);
-	else if (text[0] == 'E')
-		end_trial(t, text + 1, NULL);
+		    "lack of memory");
 	else
-		end_trial(t, NULL, text + 1);
+		end_trial(t, NULL);
 }
 
 static void
@@ -100,12 +96,12 @@ on_deadline(void *arg)
 	struct trial	*t = arg;
 
 	if (t->worker == NULL) {
-		end_trial(t, "no process could be started", NULL);
+		end_trial(t, "no process could be started");
 		return;
 	}
 	worker_forget(t->worker);
 	close(t->pipe);
-	end_trial(t, "the process did not finish in ten minutes", NULL);
+	end_trial(t, "the process did not finish in ten minutes");
 }
 
 static void
@@ -146,7 +142,7 @@ trial_review(struct trial *t, const struct consul_copy *copy, bool urgent,
 	retry = often && age >= RETRY_MS &&
 	    age >= RETRY_FACTOR * (r->ended_ms - r->began_ms);
 	if (tried)
-		due = retry && r->error != NULL;
+		due = retry && r->found.error != NULL;
 	else
 		due = urgent || retry || r->index == 0 || age >= INTERVAL_MS ||
 		    r->snapshot != copy->snapshot.index;
@@ -162,13 +158,13 @@ trial_result(const struct trial *t)
 }
 
 struct trial *
-trial_new(struct ev *ev, const struct conf_ca *ca, void (*ended)(void *),
-    void *arg)
+trial_new(struct ev *ev, const struct conf_catalog *host,
+    void (*ended)(void *), void *arg)
 {
 	struct trial	*t = xcalloc(1, sizeof(*t));
 
 	t->ev = ev;
-	t->ca = ca;
+	t->host = host;
 	t->deadline = ev_timer_new(ev, on_deadline, t);
 	t->ended = ended;
 	t->arg = arg;
@@ -184,8 +180,6 @@ trial_free(struct trial *t)
 		close(t->pipe);
 	worker_forget(t->worker);
 	ev_timer_free(t->deadline);
-	free(t->last.error);
-	free(t->last.features);
-	free(t->last.doubts);
+	schema_clear(&trial_findings_schema, &t->last.found);
 	free(t);
 }

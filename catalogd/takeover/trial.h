@@ -8,20 +8,26 @@
 #include "catalogd/follower/copy.h"
 #include "common/net/ev.h"
 
-struct conf_ca;
+struct conf_catalog;
 struct trial;
+
+#define TRIAL_FINDINGS(F, T)						\
+	F(T, STR, , error, "Error", S_OPT, NULL) /* NULL after success */ \
+	F(T, STR, , doubts, "Doubts", S_OPT, NULL) /* or NULL */	\
+	/* common/takeover/loss.h describes these two. */		\
+	F(T, STRMAP, , losses, "Losses", 0, NULL)			\
+	F(T, STRMAP, , variables, "Variables", 0, NULL)
+SCHEMA_DECLARE(trial_findings, TRIAL_FINDINGS)
 
 struct trial_result {
 	uint64_t	 term, index;	/* of the last entry; 0 before a trial */
 	uint64_t	 snapshot;	/* the index of the snapshot */
 	uint64_t	 began_ms, ended_ms;
-	char		*error;		/* NULL if the import has succeeded */
-	char		*features;	/* in sentences, or NULL if none is lost */
-	char		*doubts;	/* what may differ, or NULL */
+	struct trial_findings found;
 };
 
 /* The settings are borrowed.  `ended` runs after each trial. */
-struct trial *trial_new(struct ev *, const struct conf_ca *,
+struct trial *trial_new(struct ev *, const struct conf_catalog *,
     void (*ended)(void *), void *arg);
 void trial_free(struct trial *);	/* NULL is allowed. */
 

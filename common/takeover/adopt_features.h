@@ -21,6 +21,8 @@ struct adopt_feature {
 	 * of Consul that has it, or "" if none does.
 	 */
 	const char	*consul_since;
+	/* Its name in accept_feature_loss, if disco lacks the feature. */
+	const char	*kind;
 };
 extern const struct adopt_feature adopt_features[ADOPT_FEATURES];
 

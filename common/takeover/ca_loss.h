@@ -8,7 +8,7 @@
 #include "common/types/conf.h"
 
 /*
- * Adds them to the summary's features.  Returns true if one of them is a file
+ * Adds them to the summary's losses.  Returns true if one of them is a file
  * for Vault that this server has not read.
  */
 bool ca_loss_note(struct consul_summary *, const struct conf_ca *);

@@ -27,8 +27,9 @@ SCHEMA_DECLARE(consul_tail, CONSUL_TAIL)
 
 /*
  * What a Consul server has left in its data directory.  ids has the node IDs of
- * all configurations that were read, and features describes each feature in use
- * that disco lacks.  doubts says where an import may differ from Consul.
+ * all configurations that were read, and losses describes the features in use
+ * that disco lacks, by their kind.  doubts says where an import may differ from
+ * Consul.  providers has the URLs to which auth methods send requests.
  * unused means that the server has never stored an entry, a snapshot or a vote.
  * error is then set too, because there is nothing to import.
  */
@@ -39,7 +40,8 @@ SCHEMA_DECLARE(consul_tail, CONSUL_TAIL)
 	F(T, STRS, , ids, "IDs", 0, NULL)				\
 	F(T, STR, , doubts, "Doubts", 0, NULL)				\
 	F(T, UINT, , current_term, "CurrentTerm", 0, NULL)		\
-	F(T, STRS, , features, "Features", 0, NULL)			\
+	F(T, STRMAP, , losses, "Losses", 0, NULL)			\
+	F(T, STRS, , providers, "Providers", 0, NULL)			\
 	F(T, STR, , ca_fault, "CAFault", 0, NULL) /* why it cannot sign */ \
 	F(T, ANY, , vault, "Vault", S_OPT, NULL) /* without credentials */
 SCHEMA_DECLARE(consul_summary, CONSUL_SUMMARY)
@@ -70,6 +72,7 @@ SCHEMA_DECLARE(takeover_vote, TAKEOVER_VOTE)
 #define TAKEOVER_STATE(F, T)						\
 	F(T, STRUCT, takeover_vote, vote, "Vote", 0, NULL)		\
 	F(T, BOOL, , accept_loss, "AcceptLoss", 0, NULL)		\
+	F(T, STRS, , accepted_kinds, "AcceptedKinds", 0, NULL)		\
 	F(T, BOOL, , stopping, "Stopping", 0, NULL)
 SCHEMA_DECLARE(takeover_state, TAKEOVER_STATE)
 

@@ -194,6 +194,14 @@ SCHEMA_DECLARE(conf_acl, CONF_ACL_)
 	F(T, BOOL, , verify_name, "verify_name", 0, NULL)
 SCHEMA_DECLARE(conf_ca, CONF_CA)
 
+/* The variables that are set, and that only Consul's servers would obey. */
+#define CONF_IGNORED(F, T)						\
+	F(T, BOOL, , https_proxy, "https_proxy", 0, NULL)		\
+	F(T, BOOL, , http_proxy, "http_proxy", 0, NULL)			\
+	F(T, STR, , no_proxy, "no_proxy", 0, NULL)			\
+	F(T, BOOL, , vault_namespace, "vault_namespace", 0, NULL)
+SCHEMA_DECLARE(conf_ignored, CONF_IGNORED)
+
 /* Rate limits, in calls per second.  A negative rate is no limit. */
 #define CONF_RATES(F, T)						\
 	F(T, DOUBLE, , rpc_rate, "rpc_rate", 0, NULL)			\
@@ -249,6 +257,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, STRUCT, autopilot_config, autopilot, "autopilot", 0, NULL)	\
 	F(T, STRUCT, conf_rates, rates, "rates", 0, NULL)		\
 	F(T, STRUCT, conf_acl, acl, "acl", 0, NULL)			\
+	F(T, STRUCT, conf_ignored, ignored, "ignored", 0, NULL)		\
 	F(T, STRUCT, conf_ca, ca, "ca", 0, NULL)				\
 	F(T, STRS, , entries, "entries", 0, NULL) /* each as JSON */	\
 	F(T, ANY, , auto_config, "auto_config", S_SECRET, NULL)	/* an	\

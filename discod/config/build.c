@@ -15,6 +15,7 @@
 #include "common/codec/msgpack.h"
 #include "common/model/check_kind.h"
 #include "common/model/definition.h"
+#include "common/model/ignored_variables.h"
 #include "common/model/sidecar_def.h"
 #include "common/net/capacity.h"
 #include "common/privsep/agent_log.h"
@@ -746,6 +747,7 @@ build_calls(const struct build *b)
 	build_rates(v, &c->catalog.rates);
 	build_enroll(v, &c->rpc.enroll);
 	ca_settings_build(v, b->env, c);
+	ignored_read(&c->catalog.ignored, b->env->variables);
 	strs_copy(&c->catalog.entries, &v->v[KEY_CONFIG_ENTRIES].list);
 }
 

@@ -40,7 +40,8 @@ enum {
 	KF_FIXED = 1,	/* a running suite keeps what it started with */
 	KF_SECRET = 2,	/* never shown; can come from a file: secrets.c */
 	KF_IDLE = 4,	/* accepted and checked; nothing here acts on it */
-	KF_WARN = 8	/* the same, and whoever sets it must hear so */
+	KF_WARN = 8,	/* the same, and whoever sets it must hear so */
+	KF_OR_LIST = 16	/* a T_BOOL that can be a list of strings instead */
 };
 
 enum key_type {

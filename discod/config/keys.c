@@ -230,7 +230,7 @@ set_list(struct value *v, const struct key_info *k, const struct json *n,
 
 	for (c = n->child; c != NULL; c = c->next) {
 		if (!is_text(c)) {
-			wrong_type(p, where, k->path, k->type, c);
+			wrong_type(p, where, k->path, T_STRS, c);
 			return;
 		}
 		strs_add(&v->list, c->str);
@@ -280,6 +280,16 @@ note_override(struct value *v, const struct value *old)
 		str_set(&v->overridden, old->where);
 }
 
+/* Returns the type that the key has with this value. */
+static enum key_type
+type_for(const struct key_info *k, const struct json *n)
+{
+	if ((k->flags & KF_OR_LIST) && n->type == JSON_ARRAY &&
+	    (n->child == NULL || n->child->type != JSON_BOOL))
+		return T_STRS;
+	return k->type;
+}
+
 static void
 set_value(struct values *vs, enum key key, const struct json *n,
     const char *where, struct problems *p)
@@ -289,14 +299,16 @@ set_value(struct values *vs, enum key key, const struct json *n,
 
 	if (n->type == JSON_NULL)
 		return;
-	if (n->type != type_json(k->type) ||
+	if (n->type != type_json(type_for(k, n)) ||
 	    (n->type == JSON_STRING && !is_text(n))) {
-		wrong_type(p, where, k->path, k->type, n);
+		wrong_type(p, where, k->path,
+		    k->flags & KF_OR_LIST ? T_STRS : k->type, n);
 		return;
 	}
-	switch (k->type) {
+	switch (type_for(k, n)) {
 	case T_BOOL:
 		v->truth = n->truth;
+		strs_clear(&v->list);
 		break;
 	case T_INT:
 	case T_UINT:
@@ -313,6 +325,7 @@ set_value(struct values *vs, enum key key, const struct json *n,
 		(void)duration_ok(k->path, n->str, where, &v->num, p);
 		break;
 	case T_STRS:
+		v->truth = false;
 		set_list(v, k, n, where, p);
 		break;
 	case T_STRMAP:
@@ -522,9 +535,9 @@ walk_key(struct walk *w, struct json *n, enum key key, const char *where)
 	const struct key_info *k = &config_keys[key];
 	size_t before = w->problems->line.n;
 
-	if (type_json(k->type) != JSON_ARRAY)
+	if (type_json(type_for(k, n)) != JSON_ARRAY)
 		json_only(n);
-	json_retype(n, type_json(k->type));
+	json_retype(n, type_json(type_for(k, n)));
 	set_value(w->vs, key, n, where, w->problems);
 	if (n->type == JSON_NULL || w->problems->line.n != before)
 		return;

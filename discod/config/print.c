@@ -130,7 +130,10 @@ put_value(struct jw *jw, const struct value *v, enum key_type type)
 {
 	switch (type) {
 	case T_BOOL:
-		jw_bool(jw, v->truth);
+		if (v->list.n > 0)	/* KF_OR_LIST */
+			put_strs(jw, &v->list);
+		else
+			jw_bool(jw, v->truth);
 		break;
 	case T_INT:
 	case T_UINT:

@@ -20,6 +20,7 @@
 #include "common/privsep/proc.h"
 #include "common/response/consul_version.h"
 #include "common/snapshot/archive.h"
+#include "common/takeover/loss.h"
 #include "common/types/limits.h"
 #include "discod/config/ca_settings.h"
 #include "discod/config/config_int.h"
@@ -525,6 +526,18 @@ warn_of_caps(const struct build *b)
 			    (long long)caps[i].bytes, caps[i].what);
 }
 
+static void
+check_loss_kinds(const struct build *b)
+{
+	const struct value *v = &b->v->v[KEY_ACCEPT_FEATURE_LOSS];
+
+	for (size_t i = 0; i < v->list.n; i++)
+		if (!loss_kind_exists(v->list.item[i]))
+			problem(b->p, v->where, "accept_feature_loss: \"%s\" "
+			    "is not a kind of loss; disco.conf(5) lists them",
+			    v->list.item[i]);
+}
+
 void
 config_rules(const struct build *b)
 {
@@ -537,6 +550,7 @@ config_rules(const struct build *b)
 	check_choices(b);
 	check_bootstrap(b);
 	check_read_replica(b);
+	check_loss_kinds(b);
 	check_external_checks(b);
 	check_encrypt(b);
 	check_encrypt_rotate(b);

@@ -19,9 +19,11 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
+#include "common/privsep/condition.h"
 #include "common/takeover/ca_loss.h"
 #include "common/takeover/decide.h"
 #include "common/takeover/fence.h"
+#include "common/takeover/loss.h"
 #include "discod/config/config_int.h"
 #include "discod/founding.h"
 #include "discod/programs.h"
@@ -53,6 +55,8 @@ ballot_new(struct parent *p)
 	p->ballot->fence = fence_path(p->cfg.data_dir);
 	p->ballot->state.accept_loss = v_bool(p->cfg.values,
 	    KEY_ACCEPT_FEATURE_LOSS);
+	strs_copy(&p->ballot->state.accepted_kinds,
+	    &p->cfg.values->v[KEY_ACCEPT_FEATURE_LOSS].list);
 	str_set(&p->ballot->state.vote.id, p->cfg.agent.node_id);
 }
 
@@ -116,30 +120,43 @@ needs_no_vote(const struct conf_agent *a, const struct consul_summary *s)
 static void
 check_features(struct parent *p, struct consul_summary *s, bool votes)
 {
-	struct wbuf	 w;
-	char		*list, *warning;
-	bool		 loses_vault = ca_loss_note(s, &p->cfg.catalog.ca);
+	const struct takeover_state	*state = &p->ballot->state;
+	const char			*gap = s->doubts != NULL ? " " : "";
+	char				*list;
+	bool				 loses_vault;
 
-	if (s->features.n == 0)
-		return;
-	wb_init(&w, 0);
-	for (size_t i = 0; i < s->features.n; i++)
-		wb_printf(&w, " %s", s->features.item[i]);
-	if (s->doubts != NULL)
-		wb_printf(&w, " %s", s->doubts);
-	list = wb_detach_str(&w);
-	if (!p->ballot->state.accept_loss && !p->ballot->state.vote.fenced &&
-	    !has_copy(p) && (loses_vault || (votes &&
+	loses_vault = ca_loss_note(s, &p->cfg.catalog.ca) &&
+	    !loss_is_accepted(state, LOSS_CA);
+	list = loss_describe(&s->losses, state);
+	if (list != NULL && !state->vote.fenced && !has_copy(p) &&
+	    (loses_vault || (votes &&
 	    !tail_votes_alone(&s->tail, p->cfg.agent.node_id))))
 		start_fail(p, "data_dir: the Consul data in %s uses features "
-		    "that disco lacks.%s Put Consul back and stop using them, "
-		    "or set accept_feature_loss to true.", p->cfg.data_dir,
-		    list);
-	xasprintf(&warning, "data_dir: Consul's data uses features that disco "
-	    "lacks.%s", list);
-	strs_add(&p->cfg.warnings, warning);
-	free(warning);
+		    "that disco lacks. %s%s%s Put Consul back and stop using "
+		    "them, or set accept_feature_loss to a list of their "
+		    "kinds.", p->cfg.data_dir, list, gap, str_or(s->doubts, ""));
 	free(list);
+	if ((list = loss_describe(&s->losses, NULL)) != NULL)
+		warning(&p->cfg.warnings, NULL, "data_dir: Consul's data uses "
+		    "features that disco lacks. %s%s%s", list, gap,
+		    str_or(s->doubts, ""));
+	free(list);
+	/* A follower's notices come from its trials. */
+	for (size_t i = 0; !votes && i < s->losses.n; i++)
+		condition_set(CONDITION_ACCEPTED_LOSS, s->losses.item[i].key,
+		    "%s", s->losses.item[i].val);
+}
+
+static void
+warn_of_variables(struct parent *p, const struct consul_summary *s)
+{
+	struct strmap	found = { 0 };
+
+	loss_find_variables(s, &p->cfg.catalog, &found);
+	for (size_t i = 0; i < found.n; i++)
+		warning(&p->cfg.warnings, NULL, "This server ignores the "
+		    "variable %s. %s", found.item[i].key, found.item[i].val);
+	strmap_clear(&found);
 }
 
 /* Returns true if the log gives this server a vote. */
@@ -155,6 +172,7 @@ use_consul_log(struct parent *p, struct consul_summary *s)
 	    !needs_no_vote(&p->cfg.agent, s);
 	if (!vote->follower)
 		check_features(p, s, votes);
+	warn_of_variables(p, s);
 	schema_copy(&consul_tail_schema, &vote->tail, &s->tail);
 	return votes;
 }

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "catalogd/server/core/state.h"
+#include "common/model/ignored_variables.h"
 #include "common/model/vault_host.h"
+#include "common/privsep/condition.h"
 
 #define QUICK_MS	10000	/* for a read, a login or a leaf */
 #define SLOW_MS		30000	/* Vault may have to generate an RSA key. */
@@ -41,6 +43,16 @@ put_segment(struct wbuf *url, const char *segment)
 		wb_printf(url, "/%s", segment);
 }
 
+static void
+report_namespace(const struct server *srv, const struct vault_options *o)
+{
+	const char	*name = ignored_namespace(&srv->conf.ignored, o);
+
+	if (name != NULL)
+		condition_set(CONDITION_VARIABLE_IGNORED, name,
+		    IGNORED_FOR_VAULT);
+}
+
 void
 vault_build_request(const struct ca_context *c, const struct vault_request *q,
     struct msg_fetch *m)
@@ -70,6 +82,8 @@ vault_build_request(const struct ca_context *c, const struct vault_request *q,
 		space = str_or(q->mount->space, space);
 	if (space != NULL)
 		strmap_put(&m->headers, "X-Vault-Namespace", space);
+	else
+		report_namespace(c->task->srv, o);
 	/* A standby that does not forward redirects to the active node. */
 	m->follow_307 = true;
 	vault_host_set_tls(host, o, m);

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #include "catalogd/server/core/state.h"
+#include "common/model/ignored_variables.h"
+#include "common/privsep/condition.h"
 
 struct http_call {
 	TAILQ_ENTRY(http_call)	 entry;
@@ -30,6 +32,17 @@ http_user_is_full(const struct server *srv, enum http_user user)
 	    srv->http->count[user] >= HTTP_USER_CALLS_MAX;
 }
 
+static void
+report_proxy(const struct server *srv, enum http_user user, const char *url)
+{
+	const char	*name = ignored_proxy(&srv->conf.ignored, url);
+
+	if (name != NULL)
+		condition_set(CONDITION_VARIABLE_IGNORED, name, "%s",
+		    user == HTTP_JWT_KEYS || user == HTTP_KUBERNETES ?
+		    IGNORED_FOR_LOGINS : IGNORED_FOR_VAULT);
+}
+
 struct http_call *
 http_call_start(struct server *srv, enum http_user user,
     const struct msg_fetch *request, http_call_fn *fn, void *arg,
@@ -50,6 +63,7 @@ http_call_start(struct server *srv, enum http_user user,
 		*why = "checkd, which sends the request, is not running";
 		return NULL;
 	}
+	report_proxy(srv, user, request->url);
 	call = xcalloc(1, sizeof(*call));
 	call->id = srv->http->last_id;
 	call->user = user;

@@ -17,6 +17,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/query/scope.h"
+#include "common/takeover/loss.h"
 
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
 #define TYPES		128
@@ -283,7 +284,7 @@ note_doubts(struct consul_summary *sum, struct import_report report)
 {
 	sum->doubts = report.doubts;
 	if (report.restricted > 0)
-		xasprintf(VEC_ADD(&sum->features), "Intentions with a doubtful "
+		loss_add(sum, LOSS_INTENTIONS, "Intentions with a doubtful "
 		    "write (%zu): They may deny more callers, unless you write "
 		    "their entries again with a change.", report.restricted);
 }
@@ -309,8 +310,8 @@ consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
 	tell_left_out(&r);
 	summary->tail.index = r.last;
 	if (r.foreign > 0)
-		strs_add(&summary->features, "Peers, namespaces or partitions "
-		    "in the log: Their entries are skipped.");
+		loss_add(summary, LOSS_SKIPPED, "Peers, namespaces or "
+		    "partitions in the log: Their entries are skipped.");
 	if (r.last == 0)
 		(void)snprintf(err, errlen, "the log is empty");
 	return r.last;

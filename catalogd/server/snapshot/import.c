@@ -17,18 +17,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "catalogd/follower/copy_disk.h"
 #include "catalogd/server/ca/ca_trial.h"
 #include "catalogd/server/snapshot/import_int.h"
 #include "catalogd/raft/fork_worker.h"
+#include "common/schema/walk.h"
 #include "common/snapshot/archive.h"
 #include "common/base/log.h"
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
 #include "common/takeover/adopt_features.h"
 #include "common/takeover/fence.h"
+#include "common/takeover/loss.h"
 
 #define CHUNK		65536
 #define FILES		(3 + 2 * ORIGIN_SNAPSHOTS + WAL_SEGMENTS_MAX)
@@ -294,24 +297,41 @@ send_all(int fd, const void *bytes, size_t n)
 			_exit(1);
 }
 
-static void
-note_features(struct consul_summary *sum, const struct wbuf *state)
+static bool
+note_provider(const struct acl_auth_method *method, void *arg)
 {
-	size_t	 count[ADOPT_FEATURES];
-	char	*text;
+	struct strs	*urls = arg;
+	struct json	*config = any_to_tree(&method->config);
 
+	for (const struct json *j = config != NULL ? config->child : NULL;
+	    j != NULL && j->key != NULL; j = j->next)
+		if (j->type == JSON_STRING && !str_empty(j->str) &&
+		    (strcasecmp(j->key, "OIDCDiscoveryURL") == 0 ||
+		    strcasecmp(j->key, "JWKSURL") == 0 ||
+		    strcasecmp(j->key, "Host") == 0))
+			strs_add(urls, j->str);
+	json_free(config);
+	return true;
+}
+
+/* The state is a dump of the store. */
+static void
+note_features(struct consul_summary *sum, const struct store *store,
+    const struct wbuf *state)
+{
+	size_t	count[ADOPT_FEATURES];
+
+	ca_trial(store, sum);
+	store_each_acl_auth_method(store, note_provider, &sum->providers);
 	if (adopt_count_features(state->p, state->len, NULL, count) == -1) {
-		strs_add(&sum->features, "A record could not be checked.");
+		loss_add(sum, LOSS_UNCHECKED, "A record could not be checked.");
 		return;
 	}
-	for (size_t i = 0; i < ADOPT_FEATURES; i++) {
-		if (count[i] == 0)
-			continue;
-		xasprintf(&text, "%s (%zu): %s", adopt_features[i].name,
-		    count[i], adopt_features[i].effect);
-		strs_add(&sum->features, text);
-		free(text);
-	}
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		if (count[i] > 0)
+			loss_add(sum, adopt_features[i].kind, "%s (%zu): %s",
+			    adopt_features[i].name, count[i],
+			    adopt_features[i].effect);
 }
 
 void
@@ -328,8 +348,7 @@ origin_try(const struct consul_copy *copy, struct consul_summary *sum)
 	}
 	wb_init(&w, 0);
 	store_dump(store, &w);
-	note_features(sum, &w);
-	ca_trial(store, sum);
+	note_features(sum, store, &w);
 	wb_free(&w);
 }
 
@@ -367,8 +386,7 @@ reader(struct origin *o, int out, bool sandbox)
 	else if (!o->export)
 		store_dump(store, &w);
 	if (index != 0 && o->summary_only) {
-		note_features(&sum, &w);
-		ca_trial(store, &sum);
+		note_features(&sum, store, &w);
 		wb_reset(&w);
 	}
 	wb_u64(&head, index);
