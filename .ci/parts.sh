@@ -86,6 +86,8 @@ part_long-faults() {
 	variant datacenters ROUNDS=30 tests/fault/convergence-datacenters
 	variant year DAYS=365 VOTERS=3 tests/fault/year
 	variant restore tests/fault/restore 30
+	variant procedures ROUNDS=36 tests/fault/procedures
+	variant procedures-5 VOTERS=5 tests/fault/procedures
 	variant damage tests/fault/damage 4
 	step matrix env BUILD="$BUILD" CELLS=. tests/fault/matrix
 }
