@@ -30,7 +30,9 @@
 enum place { IN_LOOP, IN_THREAD, IN_WORKER };
 typedef int fault_fn(void *);
 
-static char	report[PIPE_BUF];
+static char		report[PIPE_BUF];
+/* A null pointer, which the static analyzer cannot recognize. */
+static void *volatile	nowhere;
 
 static int
 read_null(void *null)
@@ -109,7 +111,7 @@ run_daemon(fault_fn *fault, enum place place)
 		(void)writer_run(writer, fault, ignore_result, NULL, 0);
 		(void)writer_wait(writer, UNIT_HANG_MS);
 	} else if (place == IN_LOOP || fork() == 0)
-		(void)fault(NULL);
+		(void)fault(nowhere);
 	else if (wait(&status) != -1 && WIFSIGNALED(status))
 		_exit(WTERMSIG(status));
 	_exit(0);
