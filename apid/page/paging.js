@@ -2,6 +2,7 @@
  * A list of which the server sends only the rows that are shown.  The server
  * searches, filters and sorts as filteredList() does.  A list that has all its
  * rows, because it is short or the server cannot select, asks for nothing more.
+ * Failing rows come first, so that the first page does not hide them.
  */
 import { follow } from "./api.js";
 import { el } from "./dom.js";
@@ -27,7 +28,7 @@ const TYPING_MS = 300;
  * @returns {() => void}
  */
 export function pagedList(v, options, { where, params = {}, rows = data => data }) {
-	const list = filteredList(v, { ...options, changed });
+	const list = filteredList(v, { ...options, order: "health", changed });
 	const more = el("p", { hidden: true }, button("Show more", () => { limit *= 2; ask(); }));
 	const wanted = () => ({ ...params, ...list.choice(), rows: limit, stale: "" });
 	let limit = FIRST_ROWS, complete = false, request = new AbortController(), timer = 0;

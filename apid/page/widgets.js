@@ -156,6 +156,7 @@ export function select(id, choices, selected) {
  * @property {Content} [tools] More controls beside the filter.
  * @property {(row: Row) => string} [health] Adds a filter by health, and sorting.
  * @property {(row: Row) => number} [instances] Adds sorting by this number.
+ * @property {string} [order] The order until the user chooses one.  The default is by name.
  * @property {() => void} [changed] Runs when the user has changed the Choice.
  */
 
@@ -165,7 +166,7 @@ export function select(id, choices, selected) {
  */
 
 const HEALTHS = ["critical", "warning", "passing"];
-const ORDERS = [["", "name"], ["-name", "name, reversed"], ["health", "worst health"],
+const ORDERS = [["name", "name"], ["-name", "name, reversed"], ["health", "worst health"],
 	["-instances", "most instances"], ["instances", "fewest instances"]];
 
 /**
@@ -186,10 +187,11 @@ function arrange(all, { search, health, sort }, o) {
 /**
  * Returns a menu that starts with the view's parameter of that name.
  * @param {View} v @param {string} name @param {string[][]} choices Each has a value and a text.
+ * @param {string} [initial] The value if the view has no such parameter.
  * @returns {HTMLSelectElement}
  */
-const menu = (v, name, choices) => el("select", { id: name }, choices.map(([value, text]) =>
-	el("option", { value, selected: value === v.params.get(name) }, text)));
+const menu = (v, name, choices, initial) => el("select", { id: name }, choices.map(([value, text]) =>
+	el("option", { value, selected: value === (v.params.get(name) ?? initial) }, text)));
 
 /**
  * The second argument of set() is true if ACLs may have hidden rows.  The third is
@@ -212,8 +214,8 @@ export function filteredList(v, o) {
 	const plural = o.plural ?? o.noun + "s";
 	const filter = input("filter", { type: "search", placeholder: "Search " + plural, value: v.params.get("filter") });
 	const health = menu(v, "health", [["", "any"], ...o.health ? HEALTHS.map(h => [h, h]) : []]);
-	const sort = menu(v, "sort", ORDERS.filter(([value]) => value === "" || (value.endsWith("instances") ? o.instances : o.health)));
-	const choice = () => ({ search: filter.value.trim(), health: health.value, sort: sort.value });
+	const sort = menu(v, "sort", ORDERS.filter(([value]) => value === "name" || (value.endsWith("instances") ? o.instances : o.health)), o.order);
+	const choice = () => ({ search: filter.value.trim(), health: health.value, sort: sort.value === "name" ? "" : sort.value });
 	const rows = list(o.columns, o.key, v.signal, o.more);
 	const placeholder = el("div", {}, loading());
 	/** @type {Row[] | null} */
