@@ -2,6 +2,7 @@
  * Shared instances, through the server half.  The TTLs are an hour, and the
  * tests make the timers due.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -583,6 +584,30 @@ START_TEST(restore_keeps_the_status_and_maintenance_of_a_running_instance)
 }
 END_TEST
 
+START_TEST(restore_keeps_more_instances_than_one_turn_copies)
+{
+	char			id[16];
+	struct agent_register	q = { .service = { .name = S("web"), .id = id,
+	    .address = S("10.0.0.8") } };
+	struct backup		b;
+	struct world		w;
+
+	setup(&w);
+	save(&w, &b);
+	for (int i = 0; i < 300; i++) {
+		(void)snprintf(id, sizeof(id), "%d", i);
+		(void)call(&w, "Shared.Apply", (struct shared_request){
+		    .op = S(SHARED_REGISTER), .registration = &q });
+	}
+	restore(&w, &b);
+	for (int i = 0; i < 300; i++) {
+		(void)snprintf(id, sizeof(id), "%d", i);
+		ck_assert_ptr_nonnull(store_shared_service(w.srv->store, id));
+	}
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(restore_returns_no_instance_without_its_check)
 {
 	struct check_def	same = { .id = S(CHECK), .ttl = HOUR };
@@ -620,4 +645,5 @@ UNIT_MAIN("catalogd_shared",
     dead_instance_causes_no_write_until_its_removal,
     verdicts_and_old_servers_prevent_a_second_opinion,
     restore_keeps_the_status_and_maintenance_of_a_running_instance,
+    restore_keeps_more_instances_than_one_turn_copies,
     restore_returns_no_instance_without_its_check)

@@ -7,7 +7,6 @@
 
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/snapshot/amend.h"
-#include "catalogd/server/snapshot/carry_shared.h"
 #include "catalogd/store/store_acl_hash.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/util.h"
@@ -178,7 +177,6 @@ backup_amend(struct server *srv, struct store *backup, uint64_t *index)
 	bool			 closed = srv->conf.acl.enabled &&
 				    must_stay_closed(running, backup);
 
-	backup_carry_shared(srv, backup, &a.index);
 	drop_tickets(&a);
 	/* Every server keeps the table's rows when it installs the backup. */
 	if (store_has_legacy_tickets(running))

@@ -17,7 +17,6 @@ struct store;
  * Removes the backup's tickets, so that only those of the running cluster
  * remain.  If the cluster's ACLs were bootstrapped and the backup's were not,
  * it also adds the cluster's management tokens and closes the bootstrap.
- * The cluster's shared instances are added in any case.
  *
  * *index is the backup's highest index, and rises with every change.  Returns
  * false if the backup would still reopen the bootstrap.

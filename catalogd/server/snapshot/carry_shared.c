@@ -4,32 +4,39 @@
  * An instance that the backup also has is updated in place.  Its removal would
  * end the backup's sessions on its checks, and could delete their keys.
  */
+#include <stdlib.h>
+#include <string.h>
+
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/snapshot/carry_shared.h"
 #include "catalogd/store/store_shared.h"
 #include "common/base/util.h"
 
-struct carry {
+#define PER_TURN	128	/* instances; Raft's heartbeats must not wait long */
+
+struct shared_carry {
 	const struct server	*srv;
 	struct store		*backup;
-	uint64_t		 index;		/* of the last change */
+	uint64_t		*index;		/* of the last change */
+	struct strs		 ids;		/* of the running instances */
+	size_t			 done;
 	struct shared_change	 change;	/* the next one */
 };
 
 /* Applies the change to the backup, and leaves it empty. */
 static void
-apply_change(struct carry *c)
+apply_change(struct shared_carry *c)
 {
 	struct store_answer	answer;
 	struct changes		ch = { 0 };
 	struct wbuf		entry;
 
-	if (c->change.registration == NULL && c->change.results.n == 0)
+	if (c->change.id == NULL && c->change.results.n == 0)
 		return;
 	wb_init(&entry, 0);
 	store_entry_shared(&entry, &c->change);
-	store_apply(c->backup, ++c->index, entry.p, entry.len, &answer, &ch);
+	store_apply(c->backup, ++*c->index, entry.p, entry.len, &answer, &ch);
 	store_answer_clear(&answer);
 	changes_clear(&ch);
 	wb_free(&entry);
@@ -44,7 +51,7 @@ apply_change(struct carry *c)
 static bool
 remove_outdated(const struct shared_check *old, void *arg)
 {
-	struct carry		*c = arg;
+	struct shared_carry	*c = arg;
 	const struct store	*running = c->srv->store;
 	struct shared_result	*result;
 	bool			 has_instance, has_check;
@@ -62,7 +69,7 @@ remove_outdated(const struct shared_check *old, void *arg)
 static bool
 add_check(const struct node *n, const struct health_check *row, void *arg)
 {
-	struct carry			*c = arg;
+	struct shared_carry		*c = arg;
 	const struct shared_check	*check;
 	struct health_check		 whole = *row;	/* borrowed */
 
@@ -77,50 +84,87 @@ add_check(const struct node *n, const struct health_check *row, void *arg)
 	return true;
 }
 
+/* A registration leaves a check with the status that the backup has. */
 static bool
-register_instance(const struct node *n, const struct node_service *svc,
-    void *arg)
+add_status(const struct node *n, const struct health_check *row, void *arg)
 {
-	struct carry		*c = arg;
-	struct register_request	*reg = lease_registration(c->srv, svc->service);
-	char			 secret[37];
+	struct shared_carry		*c = arg;
+	const struct shared_check	*old;
+	struct shared_result		*result;
 
 	(void)n;
+	old = store_shared_check(c->backup, row->check_id);
+	if (old == NULL || !str_equal(old->row->service_id, row->service_id) ||
+	    (str_equal(old->row->status, row->status) &&
+	    strcmp(str_or(old->row->output, ""), str_or(row->output, "")) == 0))
+		return true;
+	result = VEC_ADD(&c->change.results);
+	str_set(&result->check_id, row->check_id);
+	str_set(&result->status, row->status);
+	str_set(&result->output, row->output);
+	return true;
+}
+
+/* An instance that a failed check has removed meanwhile leaves the backup too. */
+static void
+copy_instance(struct shared_carry *c, const char *id)
+{
+	const struct node_service	*svc;
+	struct register_request		*reg;
+	char				 secret[37];
+
+	str_set(&c->change.id, id);
+	if ((svc = store_shared_service(c->srv->store, id)) == NULL) {
+		apply_change(c);
+		return;
+	}
+	c->change.registration = reg = lease_registration(c->srv, svc->service);
 	reg->service = xmalloc(sizeof(*reg->service));
 	schema_copy(&node_service_schema, reg->service, svc);
 	reg->service->create_index = reg->service->modify_index = 0;
-	c->change.registration = reg;
-	str_set(&c->change.id, svc->id);
 	uuid_make(secret);
 	str_set(&c->change.secret, secret);
 	store_each_instance_check(svc, add_check, c);
 	apply_change(c);
+	store_each_instance_check(svc, add_status, c);
+	apply_change(c);
+}
+
+static bool
+add_id(const struct node *n, const struct node_service *svc, void *ids)
+{
+	(void)n;
+	strs_add(ids, svc->id);
 	return true;
 }
 
-/* A registration leaves a check with the status that the backup has. */
-static bool
-copy_status(const struct shared_check *check, void *arg)
+struct shared_carry *
+shared_carry_new(const struct server *srv, struct store *backup, uint64_t *index)
 {
-	struct carry		*c = arg;
-	struct shared_result	*result = VEC_ADD(&c->change.results);
+	struct shared_carry	*c = xcalloc(1, sizeof(*c));
 
-	str_set(&result->check_id, check->row->check_id);
-	str_set(&result->status, check->row->status);
-	str_set(&result->output, check->row->output);
+	c->srv = srv;
+	c->backup = backup;
+	c->index = index;
+	store_each_shared_service(srv->store, add_id, &c->ids);
+	store_each_shared_check(backup, remove_outdated, c);
 	apply_change(c);
-	return true;
+	return c;
+}
+
+bool
+shared_carry_some(struct shared_carry *c)
+{
+	for (int i = 0; i < PER_TURN && c->done < c->ids.n; i++)
+		copy_instance(c, c->ids.item[c->done++]);
+	return c->done < c->ids.n;
 }
 
 void
-backup_carry_shared(const struct server *srv, struct store *backup,
-    uint64_t *index)
+shared_carry_free(struct shared_carry *c)
 {
-	struct carry	c = { .srv = srv, .backup = backup, .index = *index };
-
-	store_each_shared_check(backup, remove_outdated, &c);
-	apply_change(&c);
-	store_each_shared_service(srv->store, register_instance, &c);
-	store_each_shared_check(srv->store, copy_status, &c);
-	*index = c.index;
+	if (c == NULL)
+		return;
+	strs_clear(&c->ids);
+	free(c);
 }

@@ -35,6 +35,7 @@
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/snapshot/amend.h"
+#include "catalogd/server/snapshot/carry_shared.h"
 #include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/server/snapshot/verify.h"
 #include "catalogd/server/stream/subscription.h"
@@ -70,6 +71,8 @@ struct job {
 	struct wbuf	 state;
 	struct store	*scratch;	/* while it is looked at, */
 	struct state_check *check;
+	struct shared_carry *carry;	/* set once the state is verified */
+	uint64_t	 saved_index;	/* meta_index before any change */
 	struct ev_timer	*look;
 	size_t		 off;		/* and then proposed */
 	unsigned	 minimum;	/* the version that the state needs */
@@ -111,6 +114,7 @@ job_free(struct server *srv)
 
 	srv->snapshot->job = NULL;
 	wb_free(&j->state);
+	shared_carry_free(j->carry);
 	state_check_free(j->check);
 	store_free(j->scratch);
 	ev_timer_free(j->look);
@@ -457,16 +461,40 @@ static bool
 job_amend(struct server *srv)
 {
 	struct job *j = srv->snapshot->job;
-	uint64_t before = j->meta_index;
 
 	if (!backup_amend(srv, j->scratch, &j->meta_index))
 		return false;
-	if (j->meta_index != before) {
+	if (j->meta_index != j->saved_index) {
 		wb_free(&j->state);
 		wb_init(&j->state, 0);
 		store_dump(j->scratch, &j->state);
 	}
 	return true;
+}
+
+/*
+ * Verifies the state, and then adds the shared instances.  Returns 1 if more is
+ * to be done, 0 at the end, or -1 with an error.
+ */
+static int
+job_prepare_some(struct server *srv, char *err, size_t len)
+{
+	struct job *j = srv->snapshot->job;
+	struct replica_stats st;
+	int rc;
+
+	if (j->carry == NULL) {
+		/* Registrations that were under way must be in the store. */
+		replica_stats(srv->replica, &st);
+		if (st.pending > 0 && st.applied < j->barrier)
+			return 1;
+		rc = state_check_some(j->check, &j->meta_index, err, len);
+		if (rc != 0)
+			return rc;
+		j->saved_index = j->meta_index;
+		j->carry = shared_carry_new(srv, j->scratch, &j->meta_index);
+	}
+	return shared_carry_some(j->carry) ? 1 : 0;
 }
 
 /* Looks at some more of the state. */
@@ -475,16 +503,9 @@ on_look(void *arg)
 {
 	struct server *srv = arg;
 	struct job *j = srv->snapshot->job;
-	struct replica_stats st;
 	char err[512];
 
-	/* job_amend() must see the shared registrations that were under way. */
-	replica_stats(srv->replica, &st);
-	if (st.pending > 0 && st.applied < j->barrier) {
-		ev_timer_set(j->look, NEXT_TURN_MS);
-		return;
-	}
-	switch (state_check_some(j->check, &j->meta_index, err, sizeof(err))) {
+	switch (job_prepare_some(srv, err, sizeof(err))) {
 	case 1:
 		ev_timer_set(j->look, NEXT_TURN_MS);
 		break;
