@@ -16,7 +16,7 @@ import time
 
 import convergence_copies as copies
 import convergence_shared as shared
-from convergence_data import Datacenter, rules
+from convergence_data import OPEN_PORT, Datacenter, rules
 from driver import ERRORS, HANGS_S, Failure, Node, awaited, background, shell
 
 SEED = int(os.environ["SEED"])
@@ -243,7 +243,7 @@ class Secure(Test):
 
     def restore(self, dc, command="restore_backup"):
         super().restore(dc, command)
-        self.app.restore()
+        self.app.restore(rebuilt=command == "rebuild_servers")
 
     def during(self, cut_off, doubtful=()):
         """Writes during a fault.  If one doubtful server is the leader, the other has none."""
@@ -270,6 +270,17 @@ class Secure(Test):
             if other is not server:
                 self.fault("cut_link", server, other, 8300)
         self.during([server])
+        self.heal()
+
+    def round_unreachable_applications(self):
+        """A server that runs checks cannot reach their targets.  The others must take over."""
+        outputs = [check["Output"] for check in self.dc.read("health/checks/" + shared.SERVICE)]
+        server = self.rng.choice([s for s in self.dc.servers
+                                  if any("checked by %s)" % s in text for text in outputs)])
+        self.fault("cut_link", server, self.target, OPEN_PORT)
+        # Each change reverses the checks, so every one of them has to pass once.
+        self.during([])
+        self.during([])
         self.heal()
 
     def cut(self, command, one, other):

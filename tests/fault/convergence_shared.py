@@ -65,7 +65,7 @@ class Application:
             self.instances[key] = self.instances[key]._replace(status=status)
         for i, key in enumerate(PROBED):
             opens = self.instances[key].status == "critical" if key in self.instances else i % 2
-            self.register(key, "passing" if opens else "critical", Interval="2s",
+            self.register(key, "passing" if opens else "critical", Interval="2s", Timeout="2s",
                           TCP="%s:%d" % (self.host.address, OPEN_PORT if opens else CLOSED_PORT))
 
     def save(self):
@@ -73,8 +73,9 @@ class Application:
         self.saved = dict(self.instances)
         self.write("check/pass/service:silent")
 
-    def restore(self):
-        self.instances = dict(self.saved)
+    def restore(self, rebuilt):
+        """The backup's instances return, and a running cluster also keeps its own."""
+        self.instances = {**self.saved, **({} if rebuilt else self.instances)}
 
 
 class Catalog(Copy):
