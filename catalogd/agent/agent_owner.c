@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/maintenance.h"
 #include "common/model/tag_copies.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
@@ -267,7 +266,7 @@ agent_admit_maintenance(struct agent *a, const struct acl *acl,
 	chk.service_id = s->svc.id;
 	xasprintf(&chk.check_id, SERVICE_MAINTENANCE "%s", s->svc.id);
 	if ((c = agent_check_find(a, chk.check_id)) == NULL ||
-	    agent_maintenance_is_restart(c->chk.notes))
+	    str_equal(c->chk.notes, RESTART_NOTES))
 		gain = agent_check_gain(a, &chk, &s->svc, NULL);
 	free(chk.check_id);
 	return agent_admit_checks(a, acl, s->owner, gain, err);

@@ -26,8 +26,12 @@ agent_maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
 	agent_check_schedule(a, c);
 }
 
-bool
-agent_maintenance_is_restart(const char *reason)
+/*
+ * A request for a restart changes no other maintenance, and any other
+ * maintenance replaces that of a restart.
+ */
+static bool
+is_restart(const char *reason)
 {
 	return str_equal(reason, RESTART_NOTES);
 }
@@ -47,8 +51,7 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	struct local_check	*c, extended;
 	struct new_check	 n;
 
-	if ((c = agent_check_find(a, id)) != NULL &&
-	    !agent_maintenance_is_restart(c->chk.notes)) {
+	if ((c = agent_check_find(a, id)) != NULL && !is_restart(c->chk.notes)) {
 		extended = *c;
 		extended.until = until;
 		if (lasts > 0 && a->staging)
@@ -69,7 +72,8 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	str_set(&n.chk.type, MAINTENANCE_TYPE);
 	if (s != NULL)
 		str_set(&n.chk.service_id, s->svc.id);
-	if (str_empty(token) && s != NULL)
+	/* After a reboot, only checks with its token are synced with a service. */
+	if (s != NULL && (str_empty(token) || is_restart(reason)))
 		token = s->token;
 	n.token = token;
 	n.source = AGENT_REMOTE;
@@ -122,8 +126,7 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		id = xstrdup(NODE_MAINTENANCE);
 	if ((c = agent_check_find(a, id)) == NULL && s != NULL)
 		c = lost_placeholder(a, id, s->svc.id);
-	if (c != NULL && agent_maintenance_is_restart(m->reason) &&
-	    !agent_maintenance_is_restart(c->chk.notes)) {
+	if (c != NULL && is_restart(m->reason) && !is_restart(c->chk.notes)) {
 		free(id);
 		return 0;
 	}

@@ -9,11 +9,6 @@
 /* An empty token stands for that of the service, or else of the agent. */
 int agent_maintenance(struct agent *, const struct agent_maintenance *,
     const char *token, uint64_t now, struct agent_error *err);
-/*
- * Returns true for the reason of a planned restart.  A request with it changes
- * no other maintenance, and any other maintenance replaces that of a restart.
- */
-bool agent_maintenance_is_restart(const char *reason);
 /* Ends the maintenance mode that the check c represents. */
 void agent_maintenance_off(struct agent *, struct local_check *c);
 void agent_maintenance_until(struct agent *, struct local_check *,

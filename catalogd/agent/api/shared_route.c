@@ -11,8 +11,8 @@
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/shared_route.h"
-#include "catalogd/agent/maintenance.h"
 #include "common/model/shared.h"
+#include "common/types/names.h"
 
 static void *
 duplicate(struct schema *schema, const void *from)
@@ -155,7 +155,7 @@ set_maintenance(const struct api_request *r, struct shared_route *route)
 	const struct agent_maintenance	*q = r->body;
 
 	/* The servers lack the rules for the maintenance of a restart. */
-	if (agent_maintenance_is_restart(q->reason) ||
+	if (str_equal(q->reason, RESTART_NOTES) ||
 	    write_service(r, SHARED_MAINTENANCE, q->service_id, route) ==
 	    SHARED_WAY_LOCAL)
 		return SHARED_WAY_LOCAL;
