@@ -13,7 +13,8 @@ class Application:
 
     def __init__(self, node, port, bind="0.0.0.0", status="200 OK", held=False):
         family = socket.AF_INET6 if ":" in bind else socket.AF_INET
-        self.listener = node.inside(lambda: socket.create_server((bind, port), family=family, backlog=1024))
+        self.listener = node.inside(
+            lambda: socket.create_server((bind, port), family=family, backlog=1024))
         self.status, self.requests, self.released = status, 0, threading.Event()
         if not held:
             self.released.set()
@@ -69,7 +70,7 @@ def life_of_an_application():
     expect("a refused check is retried", lambda: max(field(FAST, "web", "Runs")) > 1)
     app = Application(FAST, 8080, status="503 Starting")
     expect("so is a 503 during the start", lambda: app.requests > 1)
-    shell("check", "an open port sets no status", "test", *field(FAST, "web", "Status"), "=", "critical")
+    becomes("web", "critical", "although its port is open")
     app.status = "200 OK"
     shell("eventually", "web enters DNS", "dns_is", PLAIN, "web.service.consul", FAST.address)
     app.close()

@@ -11,7 +11,8 @@ from pathlib import Path
 # Names that belong to other programs, or only look like a key or an option.
 FOREIGN = {
     "disco.service", "disco.ticket",  # systemd
-    "bridge_network_subnet", "cni_path", "connect.gateway_image", "connect.sidecar_image",
+    "bridge_network_subnet", "check_restart", "cni_path", "connect.gateway_image",
+    "connect.sidecar_image",
     "grpc_address", "nomad_job", "raw_exec", "shutdown_delay", "sidecar_task",  # Nomad
     "-templated-policy-file",  # Consul
     "-flto", "-o", "-internal", "-proxy", "-sidecar-proxy",
