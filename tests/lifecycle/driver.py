@@ -40,7 +40,7 @@ FIXED = {
     "secure": ["revert_upgrade", "upgrade", "replace_server", "rotate_gossip_key",
                "recreate_client", "rotate_ca", "all_boot_ahead", "use_service_mesh",
                "restore_at_same_addresses", "enroll_again", "reboot_all", "lose_client",
-               "downgrade"],
+               "boot_before_network", "downgrade"],
 }
 assert set(sum(FIXED.values(), [])) == set(procedures.ALL), "a procedure is not in FIXED"
 # Other steps become possible only after these.

@@ -84,6 +84,8 @@ class Host:
         self.address = "10.0.0.%d" % (int(name[len("node"):]) + 1)
         self.dir = os.path.join(tmp, name)
         self.namespace = tag + name
+        self.switch = tag + "sw"
+        self.switch_port = tag + name[len("node"):]
         self.packages = packages    # all that can be installed
         self.package = None     # the one that is
         self.options = ""       # DISCO_OPTS of /etc/default/disco
@@ -156,6 +158,14 @@ class Host:
 
     def unplug(self):
         self._ip("-n", self.namespace, "link", "set", "eth0", "down")
+
+    def set_uplink(self, up):
+        """The hosts without an uplink keep their links, but reach only each other."""
+        note("%s %s its uplink" % (self, "regains" if up else "loses"))
+        if "room" not in self._ip("-n", self.switch, "link", "show", "type", "bridge"):
+            self._ip("-n", self.switch, "link", "add", "room", "up", "type", "bridge")
+        self._ip("-n", self.switch, "link", "set", self.switch_port,
+                 "master", "br0" if up else "room")
 
     @staticmethod
     def _ip(*args):

@@ -128,3 +128,19 @@ def reboot_host(cluster, rng):
 @procedure(old_too=True)
 def reboot_all(cluster, rng):
     _reboot(rng.sample(cluster.hosts, len(cluster.hosts)), rng)
+
+
+@procedure()
+def boot_before_network(cluster, rng):
+    """A client and a minority of the servers get their uplink after autopilot has acted."""
+    room = rng.sample(cluster.servers, (len(cluster.servers) - 1) // 2)
+    room += rng.sample(cluster.clients, min(1, len(cluster.clients)))
+    for host in room:
+        host.power_off()
+        host.set_uplink(False)
+    for host in room:
+        host.power_on()
+        host.systemctl("start")
+    cluster.wait_for_voters([server for server in cluster.servers if server not in room])
+    for host in room:
+        host.set_uplink(True)
