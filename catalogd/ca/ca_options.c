@@ -68,7 +68,7 @@ read_text(const struct option *o, const char *text, void *to, char *err,
 
 	switch (o->kind) {
 	case DURATION:
-		if (*text == '\0' || dur_parse(text, to) == 0)
+		if (dur_parse(text, to) == 0)
 			return 0;
 		dur_fault(text, why, sizeof(why));
 		return bad_value(o, why, err, errlen);

@@ -114,9 +114,6 @@ send_back("config/service-intentions/db", "config")
 changed = get("config/service-intentions/db")
 changed["Sources"][0]["Action"] = "deny"
 told("LegacyMeta" in request("PUT", "config", changed).text, "but a changed copy is refused")
-ca = get("connect/ca/configuration")
-ca["Config"]["RootCertTTL"] = ""
-told(request("PUT", "connect/ca/configuration", ca).status == 200, "a CA's duration can be empty")
 send_back("connect/ca/configuration")
 send_back("operator/autopilot/configuration")
 send_back("kv/?recurse", "txn", lambda keys: [
