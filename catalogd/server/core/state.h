@@ -68,6 +68,7 @@ struct server {
 	bool			 started, leaving;
 	bool			 imported;	/* this process began the log
 						   with a backup */
+	bool			 restoring;	/* It leads a restore now. */
 	uint64_t		 transfer_end_ms; /* while leaving: until when
 						   another may take over */
 	int64_t			 leader_ns;	/* wall clock time at which it

@@ -22,7 +22,6 @@
 #include "catalogd/server/rpc/lease_check.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/shared_checks.h"
-#include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/store/store_shared.h"
 #include "common/base/duration.h"
 #include "common/model/definition.h"
@@ -307,7 +306,7 @@ shared_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	struct shared_response		 response = { 0 };
 
 	/* The restore would undo the write.  Agents retry after this error. */
-	if (server_is_restoring(srv)) {
+	if (srv->restoring) {
 		r->later = ERR_NO_LEADER;
 		return;
 	}

@@ -113,6 +113,7 @@ job_free(struct server *srv)
 	struct job *j = srv->snapshot->job;
 
 	srv->snapshot->job = NULL;
+	srv->restoring = false;
 	wb_free(&j->state);
 	shared_carry_free(j->carry);
 	state_check_free(j->check);
@@ -543,6 +544,7 @@ server_restore(struct server *srv, uint64_t meta_index, const uint8_t *state,
 		return;
 	}
 	j = srv->snapshot->job = xcalloc(1, sizeof(*j));
+	srv->restoring = true;
 	j->id = rng_next(&srv->rng) | 1;
 	j->meta_index = meta_index;
 	replica_stats(srv->replica, &st);
@@ -558,12 +560,6 @@ server_restore(struct server *srv, uint64_t meta_index, const uint8_t *state,
 	ev_timer_set(j->look, 0);
 	j->fn = fn;
 	j->arg = arg;
-}
-
-bool
-server_is_restoring(const struct server *srv)
-{
-	return srv->snapshot->job != NULL;
 }
 
 void

@@ -46,8 +46,6 @@ void server_restore(struct server *, uint64_t meta_index,
     void *arg);
 /* Returns the bytes of state that an uploaded archive may have. */
 size_t server_restore_max(const struct server *);
-/* Returns true on the leader from server_restore() until that has ended. */
-bool server_is_restoring(const struct server *);
 /* Cancels the callback that has this argument.  The restore continues. */
 void server_restore_forget(struct server *, void *arg);
 /*
