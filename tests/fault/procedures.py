@@ -48,7 +48,8 @@ class Round:
 
     def survivors(self, count):
         """Loses the other servers.  An outdated server is the more likely to survive."""
-        kept = sorted(self.cluster.servers, key=lambda s: self.rng.random() + 0.4 * s.running)[:count]
+        order = sorted(self.cluster.servers, key=lambda s: self.rng.random() + 0.4 * s.running)
+        kept = order[:count]
         shell("say", "  %s remain, and %s were running" % (kept, self.cluster.running()))
         for server in self.cluster.others(*kept):
             server.crash()
@@ -65,8 +66,8 @@ class Round:
     def import_keys(self, backup):
         spare = self.cluster.spare
         spare.erase()
-        shell("run_on", spare, "dev.out", os.environ["BIN"] + "/discod", "-dev", "-restore", backup.path,
-              "-run-dir", spare.dir / "run")
+        shell("run_on", spare, "dev.out", os.environ["BIN"] + "/discod", "-dev",
+              "-restore", backup.path, "-run-dir", spare.dir / "run")
         exported = awaited(spare.ctl, "kv", "export", "app/")
         spare.crash()
         for _ in self.repeats():
@@ -125,16 +126,19 @@ class Round:
             error = error_of(spare.change, "create", "-restore", self.backup.path)
             verdict("to rehearse" in error, "a rehearsal with join addresses is refused", error)
         spare.crash()
-        verdict(spare.name not in self.cluster.running()[0].ctl("members"), "the host has not joined")
+        members = self.cluster.running()[0].ctl("members")
+        verdict(spare.name not in members, "the host has not joined")
 
     def procedure_restore_running_cluster(self):
         for _ in self.repeats():
-            awaited(self.rng.choice(self.cluster.running()).ctl, "snapshot", "restore", self.backup.path)
+            server = self.rng.choice(self.cluster.running())
+            awaited(server.ctl, "snapshot", "restore", self.backup.path)
             self.cluster.return_to(self.backup)
             self.write()
 
     def procedure_repair_one_server(self):
-        server = self.rng.choice(self.cluster.others(*self.cluster.running()) or self.cluster.servers)
+        stopped = self.cluster.others(*self.cluster.running())
+        server = self.rng.choice(stopped or self.cluster.servers)
         for _ in self.repeats():
             server.start_without_log()
             self.write(self.cluster.running()[-1])
@@ -284,7 +288,8 @@ def run(seed):
         rng = random.Random("%s/%d" % (seed, number))
         procedure = procedures[number % len(procedures)]
         faults = rng.sample(names_with("fault_"), rng.randint(1, 2))
-        shell("say", "SEED=%s, round %d: %s after %s" % (seed, number + 1, procedure, " and ".join(faults)))
+        shell("say", "SEED=%s, round %d: %s after %s" % (
+            seed, number + 1, procedure, " and ".join(faults)))
         mismatches = cluster.count_mismatches()
         current = Round(cluster, rng)
         for fault in faults:

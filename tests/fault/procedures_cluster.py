@@ -100,7 +100,8 @@ class Host(Node):
         result = self.inside(lambda: subprocess.run(
             [os.environ["BIN"] + "/" + program, *words], input=text, capture_output=True, text=True,
             timeout=2 * HANGS_S, env={"CONSUL_HTTP_ADDR": "unix://%s/run/disco.sock" % self.dir}))
-        require(result.returncode == 0, "%s: %s: %s" % (self, words[:3], " ".join(result.stderr.split())))
+        require(result.returncode == 0,
+                "%s: %s: %s" % (self, words[:3], " ".join(result.stderr.split())))
         return result.stdout
 
     def ctl(self, *words, text=""):
@@ -121,13 +122,15 @@ class Host(Node):
         return Backup(self.dir / "last.snap")
 
     def keys_on_disk(self):
-        return {key for file in self.raft.iterdir() for key in KEY.findall(file.read_text("latin-1"))}
+        return {key for file in self.raft.iterdir()
+                for key in KEY.findall(file.read_text("latin-1"))}
 
 
 class Cluster:
     def __init__(self, voters):
         names = ["node%d" % (i + 1) for i in range(voters + 1)]
-        configuration = {"retry_join": names[:-1], "retry_interval": "1s", "disable_coordinates": True,
+        configuration = {"retry_join": names[:-1], "retry_interval": "1s",
+                         "disable_coordinates": True,
                          "autopilot": {"server_stabilization_time": "1s", "min_quorum": voters}}
         *self.servers, self.spare = [Host(name, configuration) for name in names]
         self.quorum = voters // 2 + 1

@@ -76,7 +76,8 @@ def servers_are_compared(cluster):
     if len(cluster.servers) < 2 or any(s.package is cluster.old_package for s in cluster.servers):
         return
     status, address = cluster.admin().http("GET", "/v1/status/leader")
-    leaders = [s for s in cluster.servers if status == 200 and json.loads(address) == s.address + ":8300"]
+    leaders = [s for s in cluster.servers
+               if status == 200 and json.loads(address) == s.address + ":8300"]
     require(leaders, "there is no leader")
     with open(leaders[0].dir + "/log/catalogd.log", errors="replace") as log:
         last = "".join([line for line in log if " compare: " in line][-1:])
