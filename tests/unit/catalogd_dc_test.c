@@ -255,12 +255,14 @@ START_TEST(call_for_another_datacenter_passes_both_ways_as_it_is)
 	say(&t, "No path to datacenter", NULL, 0);
 	ck_assert_str_eq(t.a.error, "No path to datacenter");
 
-	/* Empty is not ours. */
+	/* An empty datacenter is the local one. */
 	k.datacenter = S("");
+	k.min_query_index = 0;
 	call(&t, "KVS.Get", &key_request_schema, &k);
 	await_either(&t);
 	ck_assert_int_eq(t.nasked, 2);
-	ck_assert_str_eq(t.a.error, "No path to datacenter");
+	ck_assert(t.a.there);
+	ck_assert_int_eq(t.a.status, CALL_OK);
 	teardown(&t);
 }
 END_TEST
