@@ -32,7 +32,7 @@
 #include "catalogd/raft/fork_worker.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/history.h"
-#include "catalogd/server/server.h"
+#include "catalogd/server/core/state.h"
 #include "catalogd/server/snapshot/rpc.h"
 #include "catalogd/server/snapshot/save.h"
 #include "catalogd/server/snapshot/snapshot.h"
@@ -460,11 +460,13 @@ serve_here(struct exchange *x)
 static void
 serve(struct exchange *x)
 {
-	char	addr[ADDR_TEXT_MAX];
-	int	led = server_leader(x->all->server, addr, sizeof(addr));
+	const struct server	*srv = x->all->server;
+	const struct replica	*replica = srv->replica;
+	char			 addr[ADDR_TEXT_MAX];
+	int			 led = server_leader(srv, addr, sizeof(addr));
 
 	if (led == 1 ||
-	    (x->req.allow_stale && server_names_known(x->all->server)))
+	    (x->req.allow_stale && replica != NULL && replica_current(replica)))
 		serve_here(x);
 	else if (led == 0)
 		dial(x, addr);
