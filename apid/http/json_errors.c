@@ -227,7 +227,7 @@ quote(unsigned char c, char *out, size_t size)
 struct json *
 syntax_parse(const char *text, size_t len, char *err, size_t err_size)
 {
-	struct scan	 s = { .p = text, .end = text + len };
+	struct scan	 s = { .p = text, .end = len > 0 ? text + len : text };
 	struct json	*tree;
 	char		 quoted[12];
 	bool		 fine;
