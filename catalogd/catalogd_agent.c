@@ -55,7 +55,8 @@ save_state(const char *id, const char *status, const char *output,
 	int64_t		 expires = 0;
 
 	if (ttl_ns > 0)
-		expires = (ev_wall_ns() + ttl_ns) / NS_PER_S;
+		expires = (int64_t)(((uint64_t)ev_wall_ns() +
+		    (uint64_t)ttl_ns) / NS_PER_S);
 	agent_files_save_state(c->files, id, status, output, expires);
 }
 
