@@ -211,6 +211,33 @@ is_in_maintenance(struct ctl *c, const char *escaped_id)
 	return rc == 0;
 }
 
+/* Does the service have a maintenance that -restart did not begin? */
+static bool
+has_other_maintenance(struct ctl *c, const char *service)
+{
+	const struct json	*check = NULL;
+	struct answer		 ans;
+	char			*id;
+	bool			 found;
+
+	xasprintf(&id, SERVICE_MAINTENANCE "%s", service);
+	if (request(c, "GET", "/v1/agent/checks", NULL, NULL, &ans) == 0 &&
+	    ans.json != NULL)
+		check = json_get(ans.json, id);
+	found = check != NULL &&
+	    !str_equal(text_of(check, "Notes"), RESTART_NOTES);
+	answer_free(&ans);
+	free(id);
+	return found;
+}
+
+static void
+print_maintenance_stays(const char *service)
+{
+	printf("Service maintenance stays enabled for \"%s\", because it was "
+	    "not begun with -restart\n", service);
+}
+
 static int
 maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
     int64_t lasts, bool restart)
@@ -220,6 +247,13 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	char		*path, *id, *why, *what, dur[32], end[48] = "";
 	int		 rc;
 
+	/* Agents before 0.10 ignore ?restart, so apply its rules here too. */
+	if (restart && has_other_maintenance(c, service)) {
+		print_maintenance_stays(service);
+		return 0;
+	}
+	if (restart)
+		reason = enable ? RESTART_NOTES : NULL;
 	if (lasts > 0)
 		snprintf(end, sizeof(end), "&for=%s", dur_format(lasts, dur,
 		    sizeof(dur)));
@@ -238,8 +272,7 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	    "disabling", service != NULL ? "service" : "node");
 	rc = request(c, "PUT", path, NULL, what, &ans);
 	if (rc == 0 && restart && !enable && is_in_maintenance(c, id))
-		printf("Service maintenance stays enabled for \"%s\", because "
-		    "it was not begun with -restart\n", service);
+		print_maintenance_stays(service);
 	else if (rc == 0 && service != NULL)
 		printf("Service maintenance is now %s for \"%s\"\n",
 		    enable ? "enabled" : "disabled", service);
