@@ -296,9 +296,7 @@ on_servers_differ(struct server *srv)
 	snap_files_save_first(srv->life->differing);
 }
 
-static const struct compare_ops compare_ops = {
-	.restoring = snapshot_restoring, .save = on_servers_differ
-};
+static const struct compare_ops compare_ops = { .save = on_servers_differ };
 
 /* ---- life ---- */
 

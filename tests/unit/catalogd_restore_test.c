@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/cluster/autopilot_int.h"
+#include "catalogd/server/cluster/compare.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
@@ -299,7 +301,42 @@ START_TEST(a_query_from_another_history_does_not_block)
 }
 END_TEST
 
+/* A restore that has timed out leaves its first entries without a last one. */
+START_TEST(an_unfinished_restore_does_not_stop_comparisons)
+{
+	struct disco_server	is = { 0 };
+	struct world		w;
+	struct wbuf		entry;
+
+	world_setup(&w);
+	put_node(&w, "db", "10.0.0.9");
+	wb_init(&entry, 0);
+	wb_u8(&entry, ENTRY_RESTORE);
+	wb_u8(&entry, 0);	/* OP_BEGIN */
+	wb_u64(&entry, 1);	/* ID */
+	wb_u64(&entry, 5);	/* index */
+	wb_u64(&entry, 100);	/* size */
+	server_propose(w.srv, &entry);
+	wb_reset(&entry);
+	wb_u8(&entry, ENTRY_NOTE);
+	mp_map(&entry, 2);
+	mp_str(&entry, "CompareRound");
+	mp_uint(&entry, 1);
+	mp_str(&entry, "CompareSalt");
+	mp_uint(&entry, 1);
+	server_propose(w.srv, &entry);
+	while (is.round == 0) {
+		world_run(&w, 10);
+		compare_publish(w.srv, &is);
+	}
+	ck_assert_uint_gt(is.digest.n, 0);
+	wb_free(&entry);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_restore", the_bootstrap_stays_closed,
+    an_unfinished_restore_does_not_stop_comparisons,
     each_restore_has_its_own_history_id,
     a_query_from_another_history_does_not_block,
     only_the_running_tickets_remain,

@@ -117,8 +117,7 @@ is_memory_short(void)
 static bool
 is_busy(const struct server *srv)
 {
-	return worker_count() > 0 ||
-	    srv->membership->compare->ops.restoring(srv);
+	return worker_count() > 0 || srv->restoring;
 }
 
 static void

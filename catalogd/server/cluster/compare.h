@@ -17,8 +17,6 @@ struct disco_server;
 struct server;
 
 struct compare_ops {
-	/* Returns true while a backup is being restored. */
-	bool	(*restoring)(const struct server *);
 	/* Preserves the present state, because the servers differ. */
 	void	(*save)(struct server *);
 };

@@ -149,12 +149,6 @@ snapshot_free(struct server *srv)
 	srv->snapshot = NULL;
 }
 
-bool
-snapshot_restoring(const struct server *srv)
-{
-	return srv->snapshot->job != NULL || srv->snapshot->part.id != 0;
-}
-
 uint64_t
 snapshot_index(const struct server *srv, uint64_t index)
 {

@@ -62,8 +62,6 @@ void snapshot_free(struct server *);
 void snapshot_report(const struct server *, struct loop_report *);
 /* Call this when the server gains or loses leadership. */
 void snapshot_set_established(struct server *, bool);
-/* Returns true while this server checks, sends or receives a restore. */
-bool snapshot_restoring(const struct server *);
 /* Converts a Raft index to a store index. */
 uint64_t snapshot_index(const struct server *, uint64_t);
 /* Applies a non-empty log entry and returns true if it is part of a restore. */
