@@ -125,7 +125,7 @@ replay_archive(const char *archive)
 	setup(&r.f[0]);
 	setup(&r.f[1]);
 	(void)snprintf(text, sizeof(text), "%s/n1/data/catalog/raft", dir);
-	ck_assert_msg(replica_look(text, archive, false, &ops, &term, err,
+	ck_assert_msg(replica_look(text, archive, false, 0, &ops, &term, err,
 	    sizeof(err)) != 0, "%s", err);
 	compare_and_reload(&r.f[0], &r.f[1]);
 	teardown(&r.f[0]);
