@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/entries/config_entry.h"
 #include "common/filter/filter.h"
+#include "common/response/consul_version.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
 
@@ -110,6 +112,7 @@ write_entry(struct ctl *ctl, const struct config_entry *e,
 	char		*text;
 	int		 rc;
 
+	jw_follow(jw, consul_version_minor(stamp_version()));
 	config_entry_to_json(e, jw);
 	xasprintf(&text, "writing config entry %s/%s", e->kind,
 	    str_or(e->name, ""));

@@ -110,7 +110,11 @@ for row in rows("query"):
 for row in rows("connect/intentions"):
     send_back("connect/intentions/" + (
         row.get("ID") or "exact?source=%(SourceName)s&destination=%(DestinationName)s" % row))
+saved = get("config/service-intentions/db")
 send_back("config/service-intentions/db", "config")
+told(request("PUT", "config", saved).value is True, "the same copy is accepted again")
+told(request("PUT", "config?cas=%d" % saved["ModifyIndex"], saved).value is False,
+     "but not with an old index in cas")
 changed = get("config/service-intentions/db")
 changed["Sources"][0]["Action"] = "deny"
 told("LegacyMeta" in request("PUT", "config", changed).text, "but a changed copy is refused")

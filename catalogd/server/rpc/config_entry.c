@@ -321,13 +321,15 @@ may_expose(const struct server *srv, const struct acl *acl,
 }
 
 /*
- * Returns true for an exact copy of a stored entry with LegacyMeta.  Any other
- * entry with that field is refused, because writing it would drop the field.
+ * Returns true for a copy of a stored entry with LegacyMeta, whatever its
+ * indexes are.  Any other entry with that field is refused, because writing it
+ * would drop the field.
  */
 static bool
 is_legacy_copy(const struct server *srv, const struct config_entry *e)
 {
 	const struct config_entry	*old;
+	struct config_entry		 copy = *e;
 	struct jw			*given, *stored;
 	bool				 has_meta = false, same;
 
@@ -336,9 +338,11 @@ is_legacy_copy(const struct server *srv, const struct config_entry *e)
 	if (!has_meta || (old = store_config(srv->store, e->kind,
 	    str_or(e->name, ""))) == NULL)
 		return false;
+	copy.create_index = old->create_index;
+	copy.modify_index = old->modify_index;
 	given = jw_new(false);
 	stored = jw_new(false);
-	config_entry_to_json(e, given);
+	config_entry_to_json(&copy, given);
 	config_entry_to_json(old, stored);
 	same = strcmp(jw_text(given, NULL), jw_text(stored, NULL)) == 0;
 	jw_free(given);
