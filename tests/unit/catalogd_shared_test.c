@@ -520,6 +520,23 @@ START_TEST(verdicts_and_old_servers_prevent_a_second_opinion)
 }
 END_TEST
 
+START_TEST(verdict_ends_when_its_server_cannot_reach_the_instance)
+{
+	const char	*verdict = "HTTP GET http://a/: 503 Service Unavailable";
+
+	pair_start(&http, true);
+	pair.conf.check_update_interval = HOUR;
+	ck_assert(probe(first, "critical", verdict, 1));
+	ck_assert(probe(first, "critical", "timeout", 1));
+	/* An instance that alternates between the two must not flood the log. */
+	ck_assert(!probe(first, "critical", verdict, 1));
+	ck_assert(!probe(first, "critical", "timeout", 1));
+	ck_assert(probe(second, "passing", "", 1));
+	ck_assert_str_eq(status_of(&pair, CHECK), "passing");
+	pair_stop();
+}
+END_TEST
+
 /* ---- restores ---- */
 
 struct backup {
@@ -644,6 +661,7 @@ UNIT_MAIN("catalogd_shared",
     server_that_reaches_the_instance_takes_its_check_over,
     dead_instance_causes_no_write_until_its_removal,
     verdicts_and_old_servers_prevent_a_second_opinion,
+    verdict_ends_when_its_server_cannot_reach_the_instance,
     restore_keeps_the_status_and_maintenance_of_a_running_instance,
     restore_keeps_more_instances_than_one_turn_copies,
     restore_returns_no_instance_without_its_check)
