@@ -548,7 +548,8 @@ try_from_here(struct asking *a, struct why *w)
 	    !target_is_local(&a->ctl->target))
 		return;
 	/* A query that DNS denies would cause a finding of doctor. */
-	if (w->status == WHY_NOT_ANSWERED && w->n > 0 &&
+	if (w->status == WHY_NOT_ANSWERED &&
+	    (w->n > 0 || a->name.kind != WHY_DNS) &&
 	    a->f.dns_may_read != PERMISSION_DENIED &&
 	    host_has_agent(a->ans[SELF].json))
 		compare_addresses(a, w);
