@@ -52,10 +52,11 @@ rank_of(const struct acl_token *t, const struct choice *c)
 		return RANK_NONE;
 	if (strstr(text, TICKET_REPLICATION_TEXT) == text)
 		return deleted ? RANK_DELETED_REPLICATION : RANK_REPLICATION;
-	if (deleted)
-		return RANK_DELETED;
+	/* The agent may depend on it, and would create it again as leader. */
 	if (str_equal(t->secret, c->configured))
 		return RANK_CONFIGURED;
+	if (deleted)
+		return RANK_DELETED;
 	if (!str_equal(text, "Master Token") &&
 	    !str_equal(text, "Initial Management Token") &&
 	    !str_equal(text, "Bootstrap Token (Global Management)"))

@@ -17,7 +17,7 @@ bool admin_token_fits(const struct acl_token *);
 /*
  * These return the secret, or NULL if no token fits.  It is valid until the
  * store changes.  A call that deletes a token gets that token only if it is the
- * last one, and the leader then refuses the call.
+ * last one or this server's master token, and the leader then refuses the call.
  */
 const char *admin_token_secret(const struct server *);
 const char *admin_token_for_call(const struct server_call *);
