@@ -218,8 +218,8 @@ START_TEST(snapshot_by_another_process_ends_well_or_leaves_nothing)
 	ck_assert_uint_eq(read.index, 5);
 	ck_assert_uint_eq(read.conf_len, 4);
 	ck_assert_uint_eq(read.data_len, 1);
-	/* It has only the directory. */
-	ck_assert_uint_eq(read.data[0], 1);
+	/* It has only the directory, and standard error for a crash report. */
+	ck_assert_uint_eq(read.data[0], 2);
 	free(p);
 	disk_end(&w);
 	teardown(&w);
