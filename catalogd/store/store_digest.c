@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "catalogd/store/store_snapshot.h"
+#include "common/base/mix.h"
 #include "common/base/digest.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
@@ -20,15 +21,6 @@ struct hasher {
 };
 
 static uint64_t hash_value(const struct hasher *, struct rbuf *, unsigned);
-
-/* This is the finalizer of SplitMix64.  Each input bit affects all others. */
-static uint64_t
-mix(uint64_t x)
-{
-	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9ull;
-	x = (x ^ x >> 27) * 0x94d049bb133111ebull;
-	return x ^ x >> 31;
-}
 
 static uint64_t
 hash_map(const struct hasher *h, struct rbuf *r, unsigned depth)
@@ -49,7 +41,7 @@ hash_map(const struct hasher *h, struct rbuf *r, unsigned depth)
 			continue;
 		if (!h->skip_indexes || (!mp_raw_is(key, len, "CreateIndex") &&
 		    !mp_raw_is(key, len, "ModifyIndex")))
-			sum += mix(hash_bytes(key, len, mix(value ^ h->salt)));
+			sum += mix_bits(hash_bytes(key, len, mix_bits(value ^ h->salt)));
 	}
 	return sum;
 }
@@ -76,7 +68,7 @@ hash_value(const struct hasher *h, struct rbuf *r, unsigned depth)
 		return n > 0 ? hash_bytes(p, n, h->salt) : 0;
 	case MP_ARRAY:
 		for (n = mp_get_array(r); n > 0 && rb_ok(r); n--)
-			hash = mix(hash + n) ^ hash_value(h, r, depth + 1);
+			hash = mix_bits(hash + n) ^ hash_value(h, r, depth + 1);
 		return hash;
 	case MP_MAP:
 		return hash_map(h, r, depth + 1);
@@ -117,7 +109,7 @@ hash_records(const uint8_t *p, size_t len, void *arg)
 	for (rb_init(&r, p, len); r.n > 0;) {
 		type = rb_u8(&r);
 		h->skip_indexes = type == REC_REGISTER;
-		h->sum[section_of(type)] += mix(hash_value(h, &r, 0) + type);
+		h->sum[section_of(type)] += mix_bits(hash_value(h, &r, 0) + type);
 	}
 }
 
