@@ -548,6 +548,7 @@ listen_move(struct parent *p, const struct listen_vec *fresh, const char *from,
 		b = &p->bound[i];
 		if (b->ip != NULL && strcmp(b->ip, from) == 0 &&
 		    config_listens_on(fresh, b->kind, to) &&
+		    !config_listens_on(fresh, b->kind, from) &&
 		    bind_again(p, b, to, &new[i]) == -1 &&
 		    !is_optional(b->kind))
 			rc = -1;

@@ -39,8 +39,8 @@ int listen_as_server(struct parent *);
 
 /*
  * Moves each socket from one address to another if the list has that kind of
- * listener there, and sets the entry of its daemon in moved.  Returns 0, or -1
- * after logging an error, with no socket moved.
+ * listener only at the latter, and sets its daemon's entry in moved.  Returns 0,
+ * or -1 after logging an error, with no socket moved.
  */
 int listen_move(struct parent *, const struct listen_vec *, const char *from,
     const char *to, bool moved[PROC_MAX]);
