@@ -9,6 +9,7 @@
 #include "catalogd/external/externals.h"
 #include "catalogd/follower/voter.h"
 #include "catalogd/handlers.h"
+#include "catalogd/known_servers.h"
 #include "catalogd/server/acl/bootstrap_reset.h"
 #include "catalogd/server/ca/vault_login.h"
 #include "catalogd/server/core/http_client.h"
@@ -52,6 +53,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 	case PROC_GOSSIPD:
 		gossip_link(c->gossip, l);
 		notes_link(c);
+		known_servers_send_voters(c);
 		break;
 	case PROC_CHECKD:
 		catalogd_send_checks(c);

@@ -71,7 +71,7 @@ struct retry {
 /* What an exchange of state showed; for as long as its done() runs. */
 struct seen {
 	bool		 itself;	/* the other end is this very node */
-	bool		 voter;		/* It has the node ID of a voter. */
+	bool		 voter;		/* Its pool has a live voter. */
 	/* where Consul's servers are said to be, who may be gone by now */
 	struct gaddr	 heard[8];
 	unsigned	 nheard;

@@ -127,8 +127,9 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 		if (!swim_state_member(&r, &a))
 			continue;
 		p->seen.itself = h.nodes == 1 && is_this_node(p, &a);
+		/* A voter may advertise another of its addresses by now. */
 		p->seen.voter |= a.state == SWIM_ALIVE &&
-		    gaddr_same(&a.addr, &from) && reunion_is_voter(p, a.meta);
+		    reunion_is_voter(p, a.meta);
 		pool_note_features(p, a.meta);
 		rival = founding_is_rival(p, &a);
 		if (!rival && consul_server_clash(&p->rules, &a) == NULL)

@@ -41,6 +41,7 @@
 /* A large pool gets the time of this many joins in addition. */
 #define READY_TRANSFERS	6
 #define FOUNDING_MS	15000	/* the same on a founder: longer than a join */
+#define VOTERS_MS	5000	/* the longest wait for IMSG_VOTERS */
 #define REJOIN_TRIES	10
 #define RETRY_MS	30000	/* unless configured */
 #define FLOOD_MS	60000
@@ -134,6 +135,14 @@ on_ready_timer(void *arg)
 	imsg_members_ready(g);
 	while (g->looks > 0)
 		look_ended(g);
+}
+
+static void
+set_ready_timer(struct gossipd *g, uint64_t delay_ms)
+{
+	ev_timer_set(g->ready_timer, delay_ms + (founding_is_pending(g) ||
+	    founding_is_restore(g) ? pool_scale(&g->lan, FOUNDING_MS) :
+	    READY_MS + READY_TRANSFERS * pool_transfer_ms(&g->lan)));
 }
 
 /*
@@ -335,7 +344,9 @@ retry_again(void *arg)
 	if (p->g->leaving)
 		return;
 	/* Members of an earlier life are tried only while this node is alone. */
-	if (r->one && !alone)
+	if (r->one && r->first)
+		set_ready_timer(p->g, 0);
+	else if (r->one && !alone)
 		return;
 	/* The list names this node, and the others have joined it first. */
 	if (r->itself && !alone) {
@@ -365,7 +376,12 @@ retry_begin(struct pool *p, struct retry *r, const char *what)
 	p->g->looks += r->looks;
 	r->first = true;
 	p->g->first_joins += !p->wan;
-	retry_again(r);
+	/* A reused address shows only once reunion.c has the voters' IDs. */
+	if (r->one && p->g->agent.server && p->g->has_log) {
+		ev_timer_set(r->timer, VOTERS_MS);
+		set_ready_timer(p->g, VOTERS_MS);
+	} else
+		retry_again(r);
 }
 
 /* ---- members of an earlier life ---- */
@@ -600,9 +616,7 @@ retry_start(struct gossipd *g)
 	/* One for the look, which has a first round of its own: this one. */
 	g->start_joins++;
 	g->looks++;
-	ev_timer_set(g->ready_timer, founding_is_pending(g) ||
-	    founding_is_restore(g) ? pool_scale(&g->lan, FOUNDING_MS) :
-	    READY_MS + READY_TRANSFERS * pool_transfer_ms(&g->lan));
+	set_ready_timer(g, 0);
 	g->first_joins++;	/* until all have been started */
 	pool_joins(&g->lan);
 	first_join_ended(&g->lan);

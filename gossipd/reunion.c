@@ -94,8 +94,10 @@ add_voter(const struct pool *p, const struct raft_server *s, struct strmap *to)
 bool
 reunion_is_voter(const struct pool *p, struct span meta)
 {
-	for (size_t i = 0; p->reunion != NULL && i < p->reunion->voters.n; i++)
-		if (tag_is(meta, "id", p->reunion->voters.item[i].key))
+	const struct reunion *r = p->g->lan.reunion;
+
+	for (size_t i = 0; r != NULL && i < r->voters.n; i++)
+		if (tag_is(meta, "id", r->voters.item[i].key))
 			return true;
 	return false;
 }
@@ -104,11 +106,16 @@ bool
 reunion_is_voter_address(const struct pool *p,
     const struct sockaddr_storage *ss)
 {
-	char text[ADDR_TEXT_MAX];
+	const struct reunion	*r = p->g->lan.reunion;
+	struct sockaddr_storage	 lan = *ss;
+	char			 text[ADDR_TEXT_MAX];
 
-	(void)addr_text(ss, text, sizeof(text));
-	for (size_t i = 0; p->reunion != NULL && i < p->reunion->voters.n; i++)
-		if (strcmp(p->reunion->voters.item[i].val, text) == 0)
+	/* Assume that its LAN and WAN ports are as far apart as ours. */
+	addr_set_port(&lan,
+	    (uint16_t)(addr_port(ss) + p->g->lan.port - p->port));
+	(void)addr_text(&lan, text, sizeof(text));
+	for (size_t i = 0; r != NULL && i < r->voters.n; i++)
+		if (strcmp(r->voters.item[i].val, text) == 0)
 			return true;
 	return false;
 }
@@ -265,6 +272,14 @@ on_round(void *arg)
 	schedule(p);
 }
 
+/* Starts the first join of the remembered members, if it is still waiting. */
+static void
+release_rejoin(struct pool *p)
+{
+	if (p->rejoin.first && !p->rejoin.running)
+		ev_timer_set(p->rejoin.timer, 0);
+}
+
 /* ---- the interface ---- */
 
 void
@@ -281,6 +296,8 @@ reunion_set_voters(struct pool *p, const struct imsg *m)
 	schema_clear(&raft_configuration_schema, &conf);
 	strmap_clear(&p->reunion->voters);
 	p->reunion->voters = voters;
+	release_rejoin(p);
+	release_rejoin(&p->g->wan);
 	schedule(p);
 }
 
