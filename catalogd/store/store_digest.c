@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "catalogd/store/store_snapshot.h"
-#include "common/base/mix.h"
 #include "common/base/digest.h"
+#include "common/base/mix.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 
@@ -41,7 +41,8 @@ hash_map(const struct hasher *h, struct rbuf *r, unsigned depth)
 			continue;
 		if (!h->skip_indexes || (!mp_raw_is(key, len, "CreateIndex") &&
 		    !mp_raw_is(key, len, "ModifyIndex")))
-			sum += mix_bits(hash_bytes(key, len, mix_bits(value ^ h->salt)));
+			sum += mix_bits(hash_bytes(key, len,
+			    mix_bits(value ^ h->salt)));
 	}
 	return sum;
 }
@@ -109,7 +110,8 @@ hash_records(const uint8_t *p, size_t len, void *arg)
 	for (rb_init(&r, p, len); r.n > 0;) {
 		type = rb_u8(&r);
 		h->skip_indexes = type == REC_REGISTER;
-		h->sum[section_of(type)] += mix_bits(hash_value(h, &r, 0) + type);
+		h->sum[section_of(type)] +=
+		    mix_bits(hash_value(h, &r, 0) + type);
 	}
 }
 

@@ -92,7 +92,7 @@ def compare_files():
     for kind, ids in registered().items():
         names = os.listdir("%s/node2/data/catalog/%s" % (os.environ["T"], kind))
         stored = {name for name in names if re.fullmatch("[0-9a-f]{32}", name)}
-        if stored != {hashlib.md5(key.encode()).hexdigest() for key in ids}:
+        if stored != {hashlib.new("md5", key.encode()).hexdigest() for key in ids}:
             raise Refused("there are %d files for the %s %s" % (len(stored), kind, ids))
 
 
