@@ -2,6 +2,7 @@
 import base64
 import itertools
 import json
+import re
 
 import features
 from cluster import members, node_id, require_healthy, require_voters
@@ -81,7 +82,9 @@ def servers_are_compared(cluster):
     require(leaders, "there is no leader")
     with open(leaders[0].dir + "/log/catalogd.log", errors="replace") as log:
         last = "".join([line for line in log if " compare: " in line][-1:])
-    require("%d servers hold the same data" % len(cluster.servers) in last,
+    # The removal of a server starts no round, so the last one may have included it.
+    equal = re.search(r"(\d+) servers hold the same data", last)
+    require(equal and int(equal[1]) >= len(cluster.servers),
             "%s has last logged: %s" % (leaders[0], last))
 
 
