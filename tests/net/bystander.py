@@ -279,7 +279,8 @@ def main(phase, seed, ads_token, own_token, log_dir):
     elif phase == "saved":
         attempt("ads takes IDs that are free", lambda: shared.hand_over(me, other))
     elif phase == "restored":
-        attempt("ads has lost them with the restore", lambda: shared.shared_ids(other))
+        attempt("ads keeps them until it deregisters", lambda: shared.take_back(me, other))
+        attempt("ads cannot take them again", lambda: shared.shared_ids(other))
         for when in "after a restore", "once more":
             me.verify(when, me.dns, me.shared_instances)
     else:

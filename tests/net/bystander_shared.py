@@ -55,10 +55,23 @@ def verify(me):
 
 
 def hand_over(me, other):
-    """ads gets the IDs once they are free.  A restore must return them to the bystander."""
+    """ads gets the IDs once they are free."""
     ads.accepted(me.send("PUT", f"agent/service/deregister/{TAKEN_ID}", host=SERVERS[0]))
     ads.accepted(register(other, SERVERS[1], "ads-heir", TAKEN_ID, Address=ADS_ADDRESS,
                           Check={"CheckID": TAKEN_CHECK, "TTL": "24h"}))
+
+
+def take_back(me, other):
+    """The running instance has survived a restore, with nothing of the backup's in it."""
+    rows = other.must("GET", "health/service/ads-heir")
+    ads.expect([(r["Service"]["ID"], r["Service"]["Address"],
+                 [(c["ServiceName"], c["Status"]) for c in r["Checks"]]) for r in rows]
+               == [(TAKEN_ID, ADS_ADDRESS, [("ads-heir", "critical")])], rows)
+    rows = me.must("GET", f"health/service/{SERVICE}")
+    ads.expect(rows == [], rows)
+    read_everything(other)
+    ads.accepted(other.send("PUT", f"agent/service/deregister/{TAKEN_ID}", host=SERVERS[1]))
+    move_in(me)
 
 
 # ---- ads ----
