@@ -69,7 +69,8 @@ is_duration(const char *key)
 /*
  * Makes an integer of any number, and null of anything that is neither number
  * nor text: Consul takes both as durations of checks.  An empty string, which
- * the API returns for a check without that duration, becomes null too.
+ * the API returns for a check without that duration, becomes null too.  An empty
+ * TTL stays an error, because the service would be registered without its check.
  */
 static void
 mend_duration(struct json *k)
@@ -85,7 +86,8 @@ mend_duration(struct json *k)
 		(void)snprintf(text, sizeof(text), "%lld", v > -0x1p63 &&
 		    v < 0x1p63 ? (long long)v : LLONG_MIN);	/* as in Go */
 		json_set_str(k, text);
-	} else if (k->type != JSON_STRING || k->len == 0) {
+	} else if (k->type != JSON_STRING ||
+	    (k->len == 0 && !is_key(k->key, "TTL"))) {
 		json_free(k->child);
 		k->child = k->last = NULL;
 		k->type = JSON_NULL;

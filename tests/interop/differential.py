@@ -27,6 +27,8 @@ FULL_SYNC_S = 180       # Consul's full sync runs every one to two minutes
 SLOW_S = 1
 EPISODE = 40
 MAX_SHOWN = 160
+# Consul refuses these.  disco must treat them as Consul treats null.
+EMPTY_DURATION = re.compile(r'("(?:interval|timeout|deregister_?critical_?service_?after)"): ""', re.I)
 
 
 class Peer:
@@ -232,7 +234,10 @@ class Run:
         self.written = 0        # when, by the monotonic clock
 
     def both(self, method, path, body, headers):
-        return [Answer(p, path, *p.send(method, path, body, headers)) for p in self.peers]
+        bodies = [body, body]
+        if path.endswith("/register") and isinstance(body, str):
+            bodies[0] = EMPTY_DURATION.sub(r"\1: null", body)
+        return [Answer(p, path, *p.send(method, path, b, headers)) for p, b in zip(self.peers, bodies)]
 
     def save(self, name, answers):
         for peer, answer in zip(self.peers, answers):
