@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
 #include "discoctl/why/diagnose.h"
 
 #define OUTPUT_MAX	200	/* bytes of a check's first line */
@@ -86,7 +87,8 @@ put_maintenance(struct wbuf *b, const struct why_facts *f,
 	    str_or(text_of(check, "Notes"), "no reason given"));
 	if (run != NULL && put_end(b, f, run))
 		return;
-	wb_printf(b, "; %sto end it, run \"discoctl maint -disable%s%s\" on %s",
+	wb_printf(b, installation_format(
+	    "; %sto end it, run \"discoctl maint -disable%s%s\" on %s"),
 	    run != NULL ? "no end time is set; " : "", service == NULL ? "" :
 	    " -service=", service == NULL ? "" : service,
 	    why_check_is_shared(check) ? "a server" : node);
