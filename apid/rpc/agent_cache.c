@@ -248,8 +248,8 @@ waiter_new(struct request *r, struct cached *c, answered_fn *fn,
 	TAILQ_INSERT_TAIL(&c->waiters, w, entry);
 	if (index > 0) {
 		w->timer = ev_timer_new(r->apid->ev, on_wait_over, w);
-		ev_timer_set(w->timer, wait_ns > 0 ?
-		    (uint64_t)(wait_ns / NS_PER_MS) : WAIT_DEFAULT_MS);
+		ev_timer_set(w->timer, ev_lag_ms(r->apid->ev) + (wait_ns > 0 ?
+		    (uint64_t)(wait_ns / NS_PER_MS) : WAIT_DEFAULT_MS));
 	}
 	r->state = w;
 	r->state_free = waiter_free;

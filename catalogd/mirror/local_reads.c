@@ -481,6 +481,7 @@ park(struct local_read *c)
 		return false;
 	filter_free(filter);
 	ms = query_wait_ms(c->options.max_query_time, all->env.conf, &all->rng);
+	ms += ev_lag_ms(all->ev);
 	c->wait_end_ms = ev_now(all->ev) + ms;
 	c->timer = ev_timer_new(all->ev, on_timer, c);
 	set_state(c, PARKED);

@@ -179,6 +179,12 @@ ev_now(struct ev *ev)
 }
 
 uint64_t
+ev_lag_ms(struct ev *ev)
+{
+	return uv_hrtime() / NS_PER_MS + 1 - ev_now(ev);
+}
+
+uint64_t
 ev_hrtime(void)
 {
 	return uv_hrtime();

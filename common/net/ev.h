@@ -31,6 +31,11 @@ void ev_stop(struct ev *);
 /* Monotonic milliseconds, as of the start of this turn of the loop. */
 uint64_t ev_now(struct ev *);
 /*
+ * Returns how far ev_now() is behind, rounded up.  Timers count from ev_now(),
+ * so add this to one that must not expire early.
+ */
+uint64_t ev_lag_ms(struct ev *);
+/*
  * Returns the longest time, in nanoseconds, for which the loop has worked
  * without checking for events since the previous call.
  */

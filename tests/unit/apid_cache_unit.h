@@ -48,6 +48,13 @@ ev_now(struct ev *ev)
 	return ev->now;
 }
 
+uint64_t
+ev_lag_ms(struct ev *ev)
+{
+	(void)ev;
+	return 0;
+}
+
 struct ev_timer *
 ev_timer_new(struct ev *ev, ev_timer_fn *fn, void *arg)
 {

@@ -347,7 +347,7 @@ block_ms(const struct server_call *c, const struct depends *d)
 	struct server *srv = c->srv;
 	uint64_t index = c->head.min_query_index;
 	uint64_t ms = query_wait_ms(c->head.max_query_time, &srv->conf,
-	    &srv->rng);
+	    &srv->rng) + ev_lag_ms(srv->ev);
 	uint64_t lifetime_ms;
 
 	if (ms > LOST_INDEX_MS && may_have_lost_index(c) && index > d->index &&
