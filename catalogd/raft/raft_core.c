@@ -48,8 +48,11 @@ rcore_meta_stored(struct rcore *c, uint64_t now)
 	if (!c->meta_pending)
 		return;
 	c->meta_pending = false;
-	/* The election starts only now, so it gets its full time. */
-	if (c->core.state != RAFT_LEADER)
+	/*
+	 * The vote is sent only now, so the election gets its full time.  A
+	 * candidate that was refused must not delay this server's own election.
+	 */
+	if (c->core.state != RAFT_LEADER && c->core.voted_for != 0)
 		c->core.election_timer_start = now;
 	rcore_send_held(c);
 }

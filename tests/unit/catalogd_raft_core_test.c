@@ -26,6 +26,7 @@ struct world {
 	uint64_t	 behind;	/* what server 3 was sent last; 0: no more */
 	void		*done;		/* the last tag that was applied */
 	size_t		 nlost, nunlogged;
+	bool		 slow_meta;	/* the test calls rcore_meta_stored() */
 };
 
 static bool
@@ -35,7 +36,7 @@ on_meta(uint64_t term, uint64_t vote, void *arg)
 
 	w->term = term;
 	w->vote = vote;
-	return true;
+	return !w->slow_meta;
 }
 
 static void
@@ -430,6 +431,41 @@ START_TEST(late_answer_to_a_pre_vote_raises_no_term)
 	m.flags = PEER_PRE_VOTE;
 	rcore_receive(w.c, ++w.now, 3, &m);
 	ck_assert_uint_eq(rcore_term(w.c), 1);
+	rcore_free(w.c);
+}
+END_TEST
+
+START_TEST(refused_candidate_does_not_delay_the_election)
+{
+	struct log_entry e = command(1);
+	struct peer_msg m = { .type = PEER_VOTE, .candidate = 3, .index = 1,
+	    .index_term = 1 };
+	struct world w;
+	uint64_t due;
+
+	setup(&w, 1, 3, 3);
+	append(&w, 2, 1, 1, 1, 1, &e, 1);
+	w.slow_meta = true;
+	rcore_tick(w.c, w.now = rcore_timeout(w.c));
+	m.term = 2;
+	rcore_receive(w.c, w.now, 3, &m);
+	rcore_meta_stored(w.c, w.now);
+	due = rcore_timeout(w.c);
+
+	m.term = 3;
+	rcore_receive(w.c, w.now += 400, 3, &m);
+	rcore_meta_stored(w.c, w.now += 10);
+	ck_assert_uint_eq(w.term, 3);
+	ck_assert_uint_eq(w.vote, 0);
+	ck_assert_uint_eq(rcore_timeout(w.c), due);
+
+	/* A candidate that gets the vote also gets time, from the sync on. */
+	m.index = 2;
+	rcore_receive(w.c, w.now, 3, &m);
+	due = rcore_timeout(w.c);
+	rcore_meta_stored(w.c, w.now += 300);
+	ck_assert_uint_eq(w.vote, 3);
+	ck_assert_uint_eq(rcore_timeout(w.c), due + 300);
 	rcore_free(w.c);
 }
 END_TEST
@@ -1289,6 +1325,7 @@ UNIT_MAIN("catalogd_raft_core",
     control_the_engine_takes_it_back,
     server_without_a_vote_gives_it_when_asked,
     late_answer_to_a_pre_vote_raises_no_term,
+    refused_candidate_does_not_delay_the_election,
     only_voter_leads_in_a_term_of_its_own,
     entries_of_older_terms_are_not_committed_by_counting,
     membership_waits_for_an_entry_of_the_term,
