@@ -332,6 +332,9 @@ replica_note_commit(struct replica *r, uint64_t commit)
 {
 	bool was = r->lagging;
 
+	/* A follower's timer does not expire while it hears its leader. */
+	if (r->stalled)
+		check_stall(r);
 	if (rcore_applied(r->core) >= commit)
 		r->lagging = false;
 	else if (check_stall(r) || disk_error(r->disk) != 0 ||
