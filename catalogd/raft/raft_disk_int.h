@@ -19,7 +19,7 @@
 #include "catalogd/raft/raft_disk.h"
 
 #define DISK_NAME_MAX	64
-#define DISK_TEMP	"snap."	/* prefix of an incomplete snapshot's name */
+#define DISK_TEMP	"snap."	/* prefix of an incomplete file's name */
 
 /* The entries of one write. */
 struct frame_job {

@@ -35,6 +35,7 @@
 /* This file is given up when a full disk has no room for the metadata. */
 #define RESERVE		"reserve"
 #define RESERVE_BYTES	65536
+#define FIRST_SEGMENT	DISK_TEMP "first-segment"	/* see begin_log() */
 
 /* Records the operation that set errno, and returns errno. */
 static int
@@ -177,14 +178,12 @@ mark_beginning(const struct log_files *f)
  * its header is durable.  repair() removes one that is left like that.
  */
 static int
-segment_new(struct log_files *f, uint64_t first)
+segment_create(struct log_files *f, uint64_t first, const char *name)
 {
 	uint8_t		head[LOG_SEGMENT_HEAD];
-	char		name[DISK_NAME_MAX];
 	struct wbuf	w;
 
 	log_files_close_segment(f);
-	disk_segment_name(name, sizeof(name), first);
 	f->segfd = openat(f->dirfd, name,
 	    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (f->segfd == -1)
@@ -199,6 +198,15 @@ segment_new(struct log_files *f, uint64_t first)
 		return fault(f, "write", name);
 	last_segment(f)->size = LOG_SEGMENT_HEAD;
 	return 0;
+}
+
+static int
+segment_new(struct log_files *f, uint64_t first)
+{
+	char	name[DISK_NAME_MAX];
+
+	disk_segment_name(name, sizeof(name), first);
+	return segment_create(f, first, name);
 }
 
 /* Opens the segment for a frame that starts at this index. */
@@ -247,14 +255,10 @@ segment_ahead(struct log_files *f, size_t frame)
 }
 
 static int
-write_frame(struct log_files *f, const struct frame_job *j)
+segment_append(struct log_files *f, const struct frame_job *j)
 {
-	struct segment	*s;
-	int		 error;
+	struct segment	*s = last_segment(f);
 
-	if ((error = segment_for(f, j->first)) != 0)
-		return error;
-	s = last_segment(f);
 	segment_ahead(f, j->w.len);
 	if (write_at(f->segfd, j->w.p, j->w.len, s->size) == -1 ||
 	    fdatasync(f->segfd) == -1)
@@ -262,6 +266,40 @@ write_frame(struct log_files *f, const struct frame_job *j)
 	s->size += j->w.len;
 	f->next = j->first + j->count;
 	return 0;
+}
+
+/*
+ * Writes a log's first frame.  Its segment gets its name only afterwards,
+ * because replica_dir_has_log() takes that name as proof of an entry.
+ */
+static int
+begin_log(struct log_files *f, const struct frame_job *j)
+{
+	char	name[DISK_NAME_MAX];
+	int	error;
+
+	disk_segment_name(name, sizeof(name), j->first);
+	(void)unlinkat(f->dirfd, FIRST_SEGMENT, 0);
+	if ((error = segment_create(f, j->first, FIRST_SEGMENT)) == 0 &&
+	    (error = segment_append(f, j)) == 0)
+		error = renameat(f->dirfd, FIRST_SEGMENT, f->dirfd, name) == 0 ?
+		    sync_directory(f) : fault(f, "rename", FIRST_SEGMENT);
+	/* repair() removes it, so that the next attempt begins here again. */
+	if (error != 0 && f->nseg > 0)
+		last_segment(f)->size = 0;
+	return error;
+}
+
+static int
+write_frame(struct log_files *f, const struct frame_job *j)
+{
+	int	error;
+
+	if (f->nseg == 0)
+		return begin_log(f, j);
+	if ((error = segment_for(f, j->first)) != 0)
+		return error;
+	return segment_append(f, j);
 }
 
 /* Cuts the last segment after its last record, and rewrites the tail. */

@@ -14,6 +14,7 @@
 #include "catalogd/raft/raft_disk_int.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/snapshot/raft_dir.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/forgetful_disk.h"
 
@@ -301,6 +302,9 @@ check_cut(const char *root, bool now, void *arg)
 	ck_assert_msg(disk != NULL, "on the way to \"%s\": %s", x->step->after,
 	    err);
 	describe(&found, state);
+	/* discod decides by this whether the server may create a cluster. */
+	ck_assert_int_eq(replica_dir_has_log(root),
+	    found.has_snapshot || found.n > 0);
 	if (now && x->promised != NULL)
 		ck_assert_str_eq(state, x->promised);
 	else
