@@ -239,9 +239,11 @@ END_TEST
 static char *
 bearer(struct place *p, const char *claims)
 {
+	long long now = (long long)time(NULL);
 	char *all, *token;
 
-	xasprintf(&all, "{\"exp\":%lld%s%s}", (long long)time(NULL) + 100,
+	/* One JWT serves for a thousand logins, also in a slow emulator. */
+	xasprintf(&all, "{\"nbf\":%lld,\"exp\":%lld%s%s}", now, now + 3600,
 	    claims[0] != '\0' ? "," : "", claims);
 	token = token_new(p->key, "ES256", "", all);
 	free(all);
