@@ -16,9 +16,7 @@
 static bool
 is_eligible(const struct msg_check *def)
 {
-	return (def->kind == CHECK_HTTP || def->kind == CHECK_TCP ||
-	    def->kind == CHECK_GRPC || def->kind == CHECK_H2PING) &&
-	    def->success_before_passing <= 1 &&
+	return check_kind_fast(def->kind) && def->success_before_passing <= 1 &&
 	    def->failures_before_warning <= 1 &&
 	    def->failures_before_critical <= 1;
 }

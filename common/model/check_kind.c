@@ -12,11 +12,18 @@
 
 enum where { NOWHERE, CATALOGD, CHECKD, EXECD, DOCKD };
 
-#define ROW(id, name, where, timeout, ...) \
-	[CHECK_##id] = { #name, where, (timeout) * NS_PER_S },
-static const struct { const char *name; enum where where; int64_t timeout; }
-    kinds[CHECK_KIND_MAX] = {
-	[CHECK_NONE] = { "", NOWHERE, 0 },
+#define COLUMN_YES	true
+#define COLUMN_NO	false
+#define ROW(id, name, where, timeout, shareable, fast, ...)		\
+	[CHECK_##id] = { #name, where, (timeout) * NS_PER_S,		\
+	    COLUMN_##shareable, COLUMN_##fast },
+static const struct {
+	const char	*name;
+	enum where	 where;
+	int64_t		 timeout;
+	bool		 shareable, fast;
+} kinds[CHECK_KIND_MAX] = {
+	[CHECK_NONE] = { .name = "", .where = NOWHERE },
 	CHECK_KINDS(ROW)
 };
 
@@ -30,7 +37,7 @@ said_of(const struct check_def *d, enum check_kind kind)
 
 	switch (kind) {
 #define TEXT(field) !str_empty(d->field)
-#define SAID(id, name, where, timeout, given, target, tls) \
+#define SAID(id, name, where, timeout, shareable, fast, given, target, tls) \
 	case CHECK_##id: return (struct said){ given, tls, target };
 	CHECK_KINDS(SAID)
 	case CHECK_NONE:
@@ -44,6 +51,29 @@ bool
 check_kind_probed(enum check_kind kind)
 {
 	return kinds[kind].where != NOWHERE && kinds[kind].where != CATALOGD;
+}
+
+bool
+check_kind_fast(enum check_kind kind)
+{
+	return kind < CHECK_KIND_MAX && kinds[kind].fast;
+}
+
+bool
+check_def_shareable(const struct check_def *d)
+{
+	for (enum check_kind k = CHECK_NONE; k < CHECK_KIND_MAX; k++)
+		if (!kinds[k].shareable && said_of(d, k).given)
+			return false;
+	return check_def_kind(d) != CHECK_NONE;
+}
+
+const char *
+check_def_target(const struct check_def *d, enum check_kind kind)
+{
+	struct said	 said = said_of(d, kind);
+
+	return said.given ? said.target : NULL;
 }
 
 bool

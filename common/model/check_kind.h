@@ -7,6 +7,9 @@
  *	where		it runs: CHECKD, EXECD and DOCKD run it at each
  *			interval, which it must have; CATALOGD waits or looks
  *	timeout		seconds, unless the definition says
+ *	shareable	YES if a server can run it for a shared registration.
+ *			The catalog's check_definition must have its field.
+ *	fast		YES if enable_fast_checks applies to it
  *	given		whether the definition *d is one
  *	target		what checkd is to look at
  *	tls		whether it is to speak TLS to it
@@ -23,21 +26,24 @@
 #include "common/types/msg.h"
 
 #define CHECK_KINDS(K)							\
-	K(HTTP, http, CHECKD, 10, TEXT(http), d->http, false)		\
-	K(TTL, ttl, CATALOGD, 0, d->ttl > 0, NULL, false)		\
-	K(TCP, tcp, CHECKD, 10, TEXT(tcp), d->tcp, d->tcp_use_tls)	\
-	K(UDP, udp, CHECKD, 10, TEXT(udp), d->udp, false)		\
-	K(DNS, dns, CHECKD, 10, TEXT(dns), d->dns, false)		\
-	K(GRPC, grpc, CHECKD, 10, TEXT(grpc), d->grpc, d->grpc_use_tls)	\
-	K(H2PING, h2ping, CHECKD, 10, TEXT(h2ping), d->h2ping,		\
-	    d->h2ping_use_tls)						\
+	K(HTTP, http, CHECKD, 10, YES, YES, TEXT(http), d->http, false)	\
+	K(TTL, ttl, CATALOGD, 0, YES, NO, d->ttl > 0, NULL, false)	\
+	K(TCP, tcp, CHECKD, 10, YES, YES, TEXT(tcp), d->tcp,		\
+	    d->tcp_use_tls)						\
+	K(UDP, udp, CHECKD, 10, YES, NO, TEXT(udp), d->udp, false)	\
+	K(DNS, dns, CHECKD, 10, NO, NO, TEXT(dns), d->dns, false)	\
+	K(GRPC, grpc, CHECKD, 10, YES, YES, TEXT(grpc), d->grpc,	\
+	    d->grpc_use_tls)						\
+	K(H2PING, h2ping, CHECKD, 10, YES, YES, TEXT(h2ping),		\
+	    d->h2ping, d->h2ping_use_tls)				\
 	/* Only catalogd/external/ makes this kind. */			\
-	K(PING, ping, CHECKD, 5, false, NULL, false)			\
-	K(ALIAS, alias, CATALOGD, 0, TEXT(alias_service) ||		\
+	K(PING, ping, CHECKD, 5, NO, NO, false, NULL, false)		\
+	K(ALIAS, alias, CATALOGD, 0, NO, NO, TEXT(alias_service) ||	\
 	    TEXT(alias_node), NULL, false)				\
-	K(DOCKER, docker, DOCKD, 30, TEXT(docker_container_id) &&	\
-	    d->args.n > 0, d->docker_container_id, false)		\
-	K(SCRIPT, script, EXECD, 30, d->args.n > 0, NULL, false)
+	K(DOCKER, docker, DOCKD, 30, NO, NO,				\
+	    TEXT(docker_container_id) && d->args.n > 0,			\
+	    d->docker_container_id, false)				\
+	K(SCRIPT, script, EXECD, 30, NO, NO, d->args.n > 0, NULL, false)
 
 #define CHECK_KIND_ID(id, ...) CHECK_##id,
 enum check_kind {
@@ -60,6 +66,12 @@ bool check_def_timed(const struct check_def *);
 bool check_def_follow_valid(const struct check_def *);
 /* Is it run at intervals? */
 bool check_kind_probed(enum check_kind);
+/* Does enable_fast_checks apply to it? */
+bool check_kind_fast(enum check_kind);
+/* Is it a check, and can a server run every kind that it names? */
+bool check_def_shareable(const struct check_def *);
+/* Returns its target for this kind, which is borrowed and may be NULL. */
+const char *check_def_target(const struct check_def *, enum check_kind);
 
 /* How much of an output a line of the log has: its first line, or less. */
 int check_reason_len(const char *output);

@@ -60,20 +60,17 @@ target_is_local(const char *target)
 const char *
 shared_check_obstacle(const struct check_def *d)
 {
-	const char	*targets[] = {
-		d->http, d->tcp, d->udp, d->grpc, d->h2ping
-	};
-	const char	*id = str_or(d->id, str_or(d->name, ""));
+	const char	*id = str_or(d->id, str_or(d->name, "")), *target;
 
-	if (check_def_kind(d) == CHECK_NONE || d->args.n > 0 ||
-	    !str_empty(d->dns) || !str_empty(d->alias_node) ||
-	    !str_empty(d->alias_service))
+	if (!check_def_shareable(d))
 		return "it has a check that only its own agent can run, such "
 		    "as a script or an alias";
-	for (size_t i = 0; i < NELEM(targets); i++)
-		if (!str_empty(targets[i]) && target_is_local(targets[i]))
+	for (enum check_kind k = CHECK_NONE; k < CHECK_KIND_MAX; k++) {
+		target = check_def_target(d, k);
+		if (!str_empty(target) && target_is_local(target))
 			return "it has a check of a loopback or link-local "
 			    "address";
+	}
 	if (check_id_reserved_for(id) != NULL || has_prefix(id, NOMAD_PREFIX) ||
 	    has_prefix(id, LEASE_CHECK_PREFIX))
 		return "it has a check with a reserved ID";

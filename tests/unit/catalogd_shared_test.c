@@ -13,6 +13,7 @@
 #include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/duration.h"
+#include "common/model/check_kind.h"
 #include "common/model/shared.h"
 #include "tests/unit/catalogd_world.h"
 
@@ -135,6 +136,38 @@ START_TEST(only_targets_that_any_server_can_reach_are_shared)
 	for (size_t i = 0; i < NELEM(remote); i++) {
 		d.http = S(remote[i]);
 		ck_assert_pstr_eq(shared_check_obstacle(&d), NULL);
+	}
+}
+END_TEST
+
+START_TEST(only_some_kinds_are_shareable_or_fast)
+{
+	char			*arg = S("/bin/true");
+	const struct {
+		struct check_def	def;
+		bool			shareable, fast;
+	} cases[] = {
+		{ { .http = S(URL) }, true, true },
+		{ { .tcp = S("web:80") }, true, true },
+		{ { .grpc = S("web:80") }, true, true },
+		{ { .h2ping = S("web:80") }, true, true },
+		{ { .udp = S("web:80") }, true, false },
+		{ { .ttl = HOUR }, true, false },
+		{ { .dns = S("web") }, false, false },
+		{ { .alias_node = S("web") }, false, false },
+		{ { .args = { .n = 1, .item = &arg } }, false, false },
+		{ { .tcp = S("web:80"), .dns = S("web") }, false, true },
+		{ { .name = S("no kind") }, false, false }
+	};
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		struct check_def	d = cases[i].def;
+
+		d.interval = HOUR;
+		ck_assert_msg((shared_check_obstacle(&d) == NULL) ==
+		    cases[i].shareable, "case %zu", i);
+		ck_assert_msg(check_kind_fast(check_def_kind(&d)) ==
+		    cases[i].fast, "case %zu", i);
 	}
 }
 END_TEST
@@ -648,6 +681,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_shared",
     only_targets_that_any_server_can_reach_are_shared,
+    only_some_kinds_are_shareable_or_fast,
     leader_refuses_what_it_cannot_run,
     heartbeat_writes_only_a_change,
     instance_is_removed_only_if_it_asks_for_that,
