@@ -13,7 +13,11 @@ const line = document.getElementById("alone");
 let said = "";
 
 /* The filter for instances with a check that fails. */
-export const FAILING = "Checks.Status == critical";
+export const CRITICAL = "Checks.Status == critical";
+/* The IDs of the checks that stand for maintenance mode. */
+export const MAINTENANCE = /^_(node|service)_maintenance/;
+/* The filter for critical instances that are not in maintenance. */
+export const FAILING = CRITICAL + " and not Checks.CheckID matches \"" + MAINTENANCE.source + "\"";
 
 const isServer = m => m.Tags.role === "consul";
 const check = (node, id, name, status, output, service = {}) => ({ Node: node, CheckID: id, Name: name,
@@ -78,6 +82,7 @@ function lists(nodes) {
 	const instances = all.flatMap(n => n.Services.map(s => ({ Node: n, Service: s,
 		Checks: n.Checks.filter(c => c.ServiceID === "" || c.ServiceID === s.ID) })));
 	const fails = i => i.Checks.some(c => c.Status === "critical");
+	const isPlanned = i => i.Checks.some(c => MAINTENANCE.test(c.CheckID));
 
 	return (where, { filter, summary }) => {
 		const [, what, rest] = /^\/v1\/(internal\/ui\/\w+|health\/\w+|status\/leader)\/?(.*)$/.exec(where) || [];
@@ -85,7 +90,7 @@ function lists(nodes) {
 
 		switch (what) {
 		case "internal/ui/services":
-			return sums(instances.filter(i => filter !== FAILING || fails(i)));
+			return sums(instances.filter(i => filter === FAILING ? fails(i) && !isPlanned(i) : filter !== CRITICAL || fails(i)));
 		case "internal/ui/nodes":
 			return summary !== undefined ? all.map(nodeSum) : undefined;	/* else: what is frozen */
 		case "internal/ui/node":

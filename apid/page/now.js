@@ -1,8 +1,8 @@
 /*
- * The first view: what fails, why and since when; the other checks that do not
- * pass; and the findings of "discoctl doctor".
+ * The first view: what fails or is in maintenance, why and since when; the other
+ * checks that do not pass; and the findings of "discoctl doctor".
  */
-import { FAILING } from "./alone.js";
+import { CRITICAL, FAILING, MAINTENANCE } from "./alone.js";
 import { follow, get, here, known, path } from "./api.js";
 import { showConditions } from "./conditions.js";
 import { change, compare, count, el, hash, put, state, time } from "./dom.js";
@@ -52,37 +52,56 @@ function group(checks, name) {
 }
 
 const ownersOf = (bad, all) => sidecarOwners([...bad?.values() ?? [], ...all?.values() ?? []]);
+const isMaintenance = c => MAINTENANCE.test(c.CheckID);
+const instanceCount = (sums, name) => sums?.get(name)?.InstanceCount ?? 0;
+
+/* Returns a function that is true for the checks of nodes and instances that are not in maintenance. */
+function unplannedAmong(critical) {
+	const planned = new Set(critical.filter(isMaintenance).map(c => c.Node + "/" + c.ServiceID));
+
+	return c => !planned.has(c.Node + "/") && !planned.has(c.Node + "/" + c.ServiceID);
+}
 
 /*
- * bad has the totals of the failing instances by service, and all those of all
- * instances, at least for the same services.  Each is null until it is known.
+ * Returns the rows of what fails, and those of what is in maintenance, which have the status "notice".
+ * By service, bad has the totals of the critical instances, and failing those that are not in
+ * maintenance.  all has those of all instances, at least for the same services.  Each is null until it is known.
  */
-function problems(critical, bad, all) {
-	const ofNodes = critical.filter(c => c.ServiceID === "");
-	const nodes = group(ofNodes, "Node"), services = group(critical, "ServiceName");
-	const failing = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, all);
-	const rows = [];
+function problems(critical, { bad, failing, all }) {
+	const nodes = group(critical.filter(c => c.ServiceID === ""), "Node"), services = group(critical, "ServiceName");
+	const names = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, all);
+	const isUnplanned = unplannedAmong(critical), rows = [];
+	/* A service's own checks come before those of its nodes. */
+	const causesOf = (name, sums, wanted) => [services.get(name) ?? [], (sums?.get(name)?.Nodes ?? []).flatMap(n => nodes.get(n) ?? [])]
+		.map(checks => checks.filter(wanted)).find(checks => checks.length > 0) ?? [];
+	/* Without a cause, it passes again, and the sums are older. */
+	const add = (view, name, order, status, text, causes) => causes.length > 0 && rows.push({ view, name, order, status, text,
+		cause: worst(causes), why: (view === "nodes" ? "" : worst(causes).Node + ": ") + reason(worst(causes)), since: latest(causes) });
 
-	for (const name of failing) {
-		const owner = owners.get(name);
-		const b = bad?.get(name), n = all?.get(name)?.InstanceCount;
-		const causes = services.get(name) || (b?.Nodes || []).flatMap(n => nodes.get(n) || []);
-		const down = b?.InstanceCount >= n;
+	for (const name of names) {
+		const owner = owners.get(name), what = owner === undefined ? "" : "sidecars ";
+		const n = instanceCount(all, name), b = instanceCount(bad, name), f = instanceCount(failing, name);
+		const share = some => some > 0 && n > 0 ? some + " of " + n + " " + what : what;
 
-		if (causes.length === 0)
-			continue;		/* it passes again, and the sums are older */
-		if (failing.has(owner))
-			continue;		/* a sidecar fails with its service */
-		const cause = worst(causes), what = owner === undefined ? "" : "sidecars ";
-
-		rows.push({ view: "services", name: owner ?? name, order: down ? 0 : 2, status: down ? "critical" : "warning",
-			text: down ? "no healthy " + (what.trim() || "instances") : b === undefined || n === undefined ? what + "failing" :
-				b.InstanceCount + " of " + n + " " + what + "failing",
-			cause, why: cause.Node + ": " + reason(cause), since: latest(causes) });
+		/* A sidecar is critical whenever its instance is. */
+		if (names.has(owner) && (causesOf(owner, failing, isUnplanned).length > 0 || b <= instanceCount(bad, owner)))
+			continue;
+		if (n > 0 && b >= n) {
+			add("services", owner ?? name, 0, "critical", "no healthy " + (what.trim() || "instances"), causesOf(name, bad, () => true));
+			continue;
+		}
+		add("services", owner ?? name, 2, "warning", share(f) + "failing", causesOf(name, failing, isUnplanned));
+		if (owner === undefined)
+			add("services", name, 2, "notice", share(b - f) + "in maintenance", causesOf(name, bad, isMaintenance));
 	}
-	for (const [name, causes] of nodes)
-		rows.push({ view: "nodes", name, order: 1, status: "critical", cause: worst(causes),
-			text: weight(worst(causes)) === 3 ? "failed" : "critical", why: reason(worst(causes)), since: latest(causes) });
+	for (const [name, causes] of nodes) {
+		const failed = weight(worst(causes)) === 3;
+
+		if (causes.some(isMaintenance))
+			add("nodes", name, 1, "notice", failed ? "in maintenance and unreachable" : "in maintenance", causes.filter(isMaintenance));
+		else
+			add("nodes", name, 1, "critical", failed ? "failed" : "critical", causes);
+	}
 	return rows.sort((a, b) => a.order - b.order || compare(a.name, b.name));
 }
 
@@ -119,15 +138,19 @@ function announce(was, is, say) {
 			say(p.name + " has recovered");
 }
 
-/* bad, all: as for problems().  sums is null if all has every service. */
-function totals(bad, all, sums, leader) {
+/* The first argument is as for problems().  sums is null if all has every service. */
+function totals({ bad, failing, all }, sums, leader) {
 	const owners = ownersOf(bad, all);
-	const instances = services => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : s.InstanceCount), 0);
+	const instances = (services, of = s => s.InstanceCount) => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : of(s)), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
+	/* Maintenance counts as failing if it leaves no healthy instance. */
+	const planned = instances(bad, s => s.InstanceCount >= all.get(s.Name)?.InstanceCount ? 0 :
+		Math.max(0, s.InstanceCount - instanceCount(failing, s.Name)));
 
 	return [tile("Services", sums?.rows ?? all.size - owners.size, "#/services"),
 		tile("Healthy instances", Math.max(0, (sums?.instances ?? instances(all)) - instances(bad)), "#/services"),
-		tile("Failing instances", instances(bad), "#/checks?status=critical", instances(bad) > 0),
+		tile("Failing instances", instances(bad) - planned, "#/checks?status=critical", instances(bad) > planned),
+		planned > 0 ? tile("In maintenance", planned, "#/checks?status=critical&filter=maintenance") : null,
 		tile("Leader", leader || "None", "#/servers", !leader)];
 }
 
@@ -136,32 +159,36 @@ export async function now(v) {
 	const wrong = el("div", {}), tiles = el("div", { class: "totals" }), findings = el("section", {});
 	const broken = el("section", { hidden: true }), behind = el("section", { hidden: true });
 	const past = el("section", { hidden: true }), busy = el("section", { hidden: true });
-	const failing = list([
+	const paused = el("section", { hidden: true });
+	const problemList = () => list([
 		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
 		{ name: "Status", cell: p => state(p.status, p.text) },
 		{ name: "Reason", wide: true, cell: p => p.why },
 		{ name: "Since", cell: p => showSince(p.since) },
 	], p => p.view + "/" + p.name, v.signal);
-	const outputs = list(CHECKS, checkKey, v.signal, since);
-	let critical = null, warning = [], bad = null, whole = null, catalog = null, before = null, leader;
+	const failing = problemList(), planned = problemList(), outputs = list(CHECKS, checkKey, v.signal, since);
+	const counts = { bad: null, failing: null, all: null };
+	let critical = null, warning = [], catalog = null, before = null, leader;
 	let listed = new Map(), serverNames = new Map();	/* by a check's key, and by address */
 
 	behind.append(el("h2", {}, "Other checks that do not pass"), outputs.element);
 	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
-	v.main.append(top, wrong, placeholder, tiles, findings, broken, behind, busy, past);
+	paused.append(el("h2", {}, "In maintenance"), planned.element);
+	v.main.append(top, wrong, placeholder, tiles, findings, broken, paused, behind, busy, past);
 
 	function draw() {
 		const led = leader !== "";
 
-		if (bad !== null && whole !== null && leader !== undefined)
-			put(tiles, totals(bad, whole, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
+		if (!Object.values(counts).includes(null) && leader !== undefined)
+			put(tiles, totals(counts, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
 		if (critical === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";
 			return;
 		}
-		const rows = problems(critical, bad, whole), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
-		const causes = new Set(rows.map(p => p.cause)), others = critical.filter(c => !causes.has(c));
+		const found = problems(critical, counts), rows = found.filter(p => p.status !== "notice");
+		const names = new Map(rows.map(p => [p.view + "/" + p.name, p])), causes = new Set(rows.map(p => p.cause));
+		const others = critical.filter(c => !causes.has(c) && !isMaintenance(c));
 		const checks = [...others, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
 		placeholder.remove();
@@ -171,6 +198,8 @@ export async function now(v) {
 		before = names;
 		broken.hidden = rows.length === 0;
 		failing.set("Most severe first", rows);
+		paused.hidden = found.length === rows.length;
+		planned.set("DNS and health queries leave these out", found.filter(p => p.status === "notice"));
 		behind.hidden = checks.length === 0;
 		outputs.set(others.length + " critical, " + warning.length + " warning", checks);
 		listed = new Map([...critical, ...warning].map(c => [checkKey(c), c.Status]));
@@ -194,9 +223,9 @@ export async function now(v) {
 		draw();
 	}, any);
 	follow(path("health", "state", "warning"), all => { warning = all; draw(); }, sums);
-	follow(where, all => { bad = byName(all); draw(); },
-		{ ...sums, params: { stale: "", filter: FAILING } });
-	follow(where, (all, partial, sizes) => { whole = byName(all); catalog = sizes; draw(); },
+	for (const [name, filter] of [["bad", CRITICAL], ["failing", FAILING]])
+		follow(where, all => { counts[name] = byName(all); draw(); }, { ...sums, params: { stale: "", filter } });
+	follow(where, (all, partial, sizes) => { counts.all = byName(all); catalog = sizes; draw(); },
 		{ ...sums, params: { stale: "", health: "critical", rows: FAILING_MAX } });
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });

@@ -12,8 +12,13 @@
 #include "discoctl/lib/conditions.h"
 
 #define SUMMARIES	"/v1/internal/ui/services?stale&"
-/* For each failing service, these count the failing instances, and all. */
-#define FAILING_PATH	SUMMARIES "filter=Checks.Status%20%3D%3D%20critical"
+/*
+ * For each service with a critical instance, these count the critical
+ * instances, those of them that are not in maintenance, and all instances.
+ */
+#define CRITICAL_PATH	SUMMARIES "filter=Checks.Status%20%3D%3D%20critical"
+#define FAILING_PATH	CRITICAL_PATH "%20and%20not%20Checks.CheckID" \
+			    "%20matches%20%22%5E_(node%7Cservice)_maintenance%22"
 #define TOTALS_PATH	SUMMARIES "health=critical&rows=100000"
 #define NAMED_MAX	5
 
@@ -22,18 +27,27 @@ struct group {
 	size_t		 n;
 };
 
-/* Searches a list that is sorted by name, and advances it to that place. */
-static const struct json *
-seek(const struct json **row, const char *name)
+/* The first rows of the three responses, each of which is sorted by name. */
+struct summaries {
+	const struct json	*critical, *failing, *totals;
+};
+
+/* Returns a service's number of instances, and advances the list to it. */
+static int64_t
+seek_count(const struct json **row, const char *name)
 {
 	while (*row != NULL && strcmp(text_of(*row, "Name"), name) < 0)
 		*row = (*row)->next;
-	return str_equal(text_of(*row, "Name"), name) ? *row : NULL;
+	return str_equal(text_of(*row, "Name"), name) ?
+	    number_of(*row, "InstanceCount") : 0;
 }
 
-/* Servers have their own findings, and a sidecar fails with its service. */
+/*
+ * Servers have their own findings.  A sidecar is critical whenever its
+ * instance fails or is in maintenance.
+ */
 static bool
-is_explained(const struct json *failing, const char *name)
+is_explained(struct summaries lists, const char *name, int64_t critical)
 {
 	char *owner;
 	bool found;
@@ -41,9 +55,18 @@ is_explained(const struct json *failing, const char *name)
 	if (!intention_is_sidecar(name))
 		return strcmp(name, "consul") == 0;
 	owner = xstrndup(name, strlen(name) - strlen(SIDECAR_SUFFIX));
-	found = seek(&failing, owner) != NULL;
+	found = seek_count(&lists.failing, owner) > 0 ||
+	    seek_count(&lists.critical, owner) >= critical;
 	free(owner);
 	return found;
+}
+
+static void
+group_add(struct group *g, const char *name)
+{
+	if (g->n < NAMED_MAX)
+		g->name[g->n] = name;
+	g->n++;
 }
 
 static void
@@ -60,34 +83,48 @@ put_group(struct wbuf *b, const struct group *g, const char *state)
 	wb_str(b, ".");
 }
 
+/* Adds the condition unless its text is empty, and frees the text. */
 static void
-summarize(const struct json *failing, const struct json *totals,
-    struct condition_report *r)
+put_condition(struct condition_report *r, enum condition_kind kind,
+    const char *subject, struct wbuf *b)
 {
-	struct group down = { 0 }, impaired = { 0 }, *g;
-	const struct json *all;
+	if (b->len > 0)
+		conditions_add(r, kind, subject, "%.*s", (int)b->len,
+		    (const char *)b->p);
+	wb_free(b);
+}
+
+static void
+summarize(const struct summaries *lists, struct condition_report *r)
+{
+	struct group down = { 0 }, impaired = { 0 }, planned = { 0 };
+	struct summaries at = *lists;
 	struct wbuf b;
 
-	for (const struct json *s = failing; s != NULL; s = s->next) {
+	for (const struct json *s = lists->critical; s != NULL; s = s->next) {
 		const char *name = text_of(s, "Name");
+		int64_t critical = number_of(s, "InstanceCount");
+		int64_t failing = seek_count(&at.failing, name);
+		int64_t all = seek_count(&at.totals, name);
 
-		if ((all = seek(&totals, name)) == NULL ||
-		    is_explained(failing, name))
+		if (all == 0 || is_explained(*lists, name, critical))
 			continue;
-		g = number_of(s, "InstanceCount") >=
-		    number_of(all, "InstanceCount") ? &down : &impaired;
-		if (g->n < NAMED_MAX)
-			g->name[g->n] = name;
-		g->n++;
+		if (critical >= all)
+			group_add(&down, name);
+		else if (failing > 0)
+			group_add(&impaired, name);
+		if (critical < all && critical > failing)
+			group_add(&planned, name);
 	}
 	wb_init(&b, 0);
 	put_group(&b, &down, "no healthy instance");
 	put_group(&b, &impaired, "some failing instances");
-	if (b.len > 0)
-		conditions_add(r, CONDITION_SERVICES_FAILING,
-		    down.n > 0 ? down.name[0] : impaired.name[0], "%.*s",
-		    (int)b.len, (const char *)b.p);
-	wb_free(&b);
+	put_condition(r, CONDITION_SERVICES_FAILING,
+	    down.n > 0 ? down.name[0] : impaired.name[0], &b);
+	wb_init(&b, 0);
+	put_group(&b, &planned, "some instances in maintenance");
+	put_condition(r, CONDITION_SERVICES_IN_MAINTENANCE, planned.name[0],
+	    &b);
 }
 
 /* Returns the first row, or NULL.  The caller frees the response. */
@@ -105,14 +142,20 @@ void
 failing_report(struct ctl *c, const struct json *self,
     struct condition_report *r)
 {
-	const struct json *server, *rows;
-	struct answer failing, totals = { 0 };
+	const struct json *server;
+	struct summaries lists;
+	struct answer critical, failing = { 0 }, totals = { 0 };
 
 	server = json_get(json_get(self, "Config"), "Server");
 	if (server == NULL || !server->truth || conditions_show_outage(r))
 		return;
-	if ((rows = fetch(c, FAILING_PATH, &failing, r)) != NULL)
-		summarize(rows, fetch(c, TOTALS_PATH, &totals, r), r);
+	if ((lists.critical = fetch(c, CRITICAL_PATH, &critical, r)) != NULL) {
+		lists.failing = fetch(c, FAILING_PATH, &failing, r);
+		lists.totals = fetch(c, TOTALS_PATH, &totals, r);
+		if (failing.json != NULL)
+			summarize(&lists, r);
+	}
 	answer_free(&totals);
 	answer_free(&failing);
+	answer_free(&critical);
 }

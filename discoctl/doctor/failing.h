@@ -8,8 +8,8 @@
 #include "discoctl/lib/ctl.h"
 
 /*
- * Adds services-failing if the agent is a server.  self is the response of
- * /v1/agent/self.
+ * Adds services-failing and services-in-maintenance if the agent is a server.
+ * self is the response of /v1/agent/self.
  */
 void failing_report(struct ctl *, const struct json *self,
     struct condition_report *);

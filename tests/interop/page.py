@@ -118,6 +118,34 @@ def functions():
     told.told(got == ["-a|+x| b|-c| d|+e", "+a", " a|-a", " a|+"], "a diff keeps the common lines", got)
 
 
+def maintenance():
+    def register(node, check, service="shop", status="critical"):
+        agent("PUT", "/v1/catalog/register", {"Node": node, "Address": "192.0.2.2", "Service": {"Service": "shop"}, "Check": {
+            "Name": check, "ServiceID": service, "Status": status, "Notes": "planned work"}})
+
+    def shows(what, *texts):
+        within(what, lambda: all(text in b.text() for text in texts))
+
+    nodes = "m1", "m2", "m3", "m4"
+    for node in nodes:
+        register(node, "http", status="passing")
+    b.go("/ui/")
+    b.reload()
+    register("m1", "_service_maintenance:shop")
+    register("m1", "http")
+    register("m2", "_node_maintenance", "")
+    shows("maintenance is shown apart, and is no failure", "No services or nodes are failing", "2 of 4 in maintenance",
+          "planned work", "Failing instances\n0", "In maintenance\n2")
+    audit(b, "maintenance")
+    register("m3", "http")
+    shows("it hides no failure", "1 service is failing", "1 of 4 failing", "2 of 4 in maintenance", "Failing instances\n1")
+    register("m3", "_service_maintenance:shop")
+    register("m4", "_service_maintenance:shop")
+    shows("maintenance of every instance is a failure", "1 service is failing", "no healthy instances", "Failing instances\n4")
+    for node in nodes:
+        agent("PUT", "/v1/catalog/deregister", {"Node": node})
+
+
 def live(pid):
     b.go("/ui/")
     b.reload()
@@ -322,6 +350,7 @@ try:
     many()
     labels()
     paged()
+    maintenance()
     live(int(open(sys.argv[1]).read()))
     foreign = b.js("return performance.getEntriesByType('resource').map(e => e.name)"
                    ".filter(n => !n.startsWith(location.origin))")
