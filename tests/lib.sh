@@ -39,7 +39,7 @@ PEERS=$PWD/build/peers
 [ ! -x "$PEERS/bullseye/usr/bin/prometheus" ] || : "${PROMETHEUS=$PEERS/bullseye/usr/bin/prometheus}"
 export CONSUL PROMETHEUS
 # What mk/deps installs comes before what else the machine has of that name.
-PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
+PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/sbin:$PATH
 # No test may contact a real cloud, so every endpoint of discocloud is on loopback.
 # net/cloud-providers compares this list with discocloud/endpoint.def, and
 # unit/discocloud_endpoint checks that these variables override the clouds' own settings.
@@ -429,13 +429,21 @@ members() { ctl "$1" members | awk 'NR > 1 { print $1, $3, $4 }'; }
 member_is() { # VIEWER NODE STATUS
 	members "$1" | grep -q "^$2 $3 " || { members "$1"; return 1; }
 }
-# Are the addresses of a name exactly these (any order)?
+# dns_says VIEWER NAME STATUS: is the response empty, with a status that this regular
+# expression matches?
+dns_says() {
+	local got
+	got=$(digq "$1" "$2" +noall +comments +answer)
+	[[ $got =~ status:\ ($3), && $got == *" ANSWER: 0,"* ]] || { echo "got '$got', want an empty $3"; return 1; }
+}
+# Are the addresses of a name exactly these (any order)?  Without addresses, an error
+# such as SERVFAIL does not count.
 dns_is() { # VIEWER NAME [ADDRESS...]
 	local n=$1 name=$2 got want
 	shift 2
+	[ $# -gt 0 ] || { dns_says "$n" "$name" 'NXDOMAIN|NOERROR'; return; }
 	got=$(digq "$n" "$name" +short | sort | tr '\n' ' ')
 	want=$(printf '%s\n' "$@" | sort | tr '\n' ' ')
-	[ $# -gt 0 ] || want=
 	[ "$got" = "$want" ] || { echo "got '$got', want '$want'"; return 1; }
 }
 source_is() { is "\"source=$2\"" digq "$1" consul TXT +short; }	# VIEWER servers|agents
