@@ -381,12 +381,8 @@ may_write(const struct request *r)
 static bool
 settle_params(struct request *r)
 {
-	if (MHD_get_connection_values(r->conn, MHD_GET_ARGUMENT_KIND, NULL,
-	    NULL) > PARAMS_MAX) {
-		reply_text(r, 414, "too many query parameters; the limit is %d",
-		    PARAMS_MAX);
+	if (reply_many_params(r))
 		return false;
-	}
 	params_alias(&r->params, "datacenter", "dc");
 	params_alias(&r->params, "seperator", "separator");
 	return true;

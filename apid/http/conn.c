@@ -34,6 +34,7 @@
 #include "apid/http/peer.h"
 #include "apid/http/request.h"
 #include "apid/http/server.h"
+#include "apid/http/tls.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/limit.h"
@@ -151,6 +152,19 @@ conn_request_came(struct conn *c)
 		TAILQ_REMOVE(&c->apid->server->waiting, c, entry);
 	c->waiting = false;
 	conn_watch_stop(c);
+}
+
+void
+conn_send_last(struct MHD_Connection *conn, const char *text)
+{
+	const struct conn	*c = conn_of(conn);
+
+	if (c == NULL)
+		return;
+	if (c->listener->kind == SOCK_HTTPS_TCP)
+		https_send(conn, text);
+	else
+		(void)send(c->fd, text, strlen(text), MSG_NOSIGNAL);
 }
 
 void

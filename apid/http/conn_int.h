@@ -24,6 +24,8 @@ struct conn {
 	struct https_handshake	*handshake;	/* NULL without TLS */
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
+	char			*query;		/* in its head, or NULL */
+	char			 query_first;	/* see hide_query() */
 	struct peer		*peer;		/* NULL on the Unix socket */
 	bool			 apart;		/* The peer is in tls_peers. */
 	struct limit_share	 origin;	/* in the server's limit */
@@ -100,6 +102,8 @@ bool conn_is_admitted(struct conn *);
 bool conn_admit(struct conn *, const char *accessor);
 /* Call this when the request has ended. */
 void conn_request_ended(struct conn *);
+/* Writes a few bytes past the library.  Close the connection afterwards. */
+void conn_send_last(struct MHD_Connection *, const char *text);
 /* Shuts the socket down.  The library frees the request later. */
 void conn_cut(struct conn *);
 

@@ -12,10 +12,8 @@
 #include "apid/http/header_check.h"
 #include "common/base/util.h"
 
-/* What the library needs of HEAD_MEMORY. */
-#define PARAM_MEMORY 64		/* for each parameter */
-#define FIELDS_MEMORY 2048	/* for the fields after the target */
-#define PARAMS_FEW 16		/* always fit */
+/* The library's record of a field. */
+#define FIELD_RECORD (8 * sizeof(void *))
 
 struct fields {
 	const char	*fault;
@@ -34,10 +32,8 @@ head_uri(const char *uri, size_t *len)
 	const unsigned char	*p = (const unsigned char *)uri;
 	enum head_uri		 found = URI_GOOD;
 	bool			 in_path = true;
-	size_t			 nparams = 1;
 
 	for (; *p != '\0'; p++) {
-		nparams += *p == '&';
 		if (*p <= ' ' || *p == 0x7f)
 			found = URI_BAD;
 		else if (*p == '?')
@@ -50,9 +46,6 @@ head_uri(const char *uri, size_t *len)
 			found = URI_BAD;
 	}
 	*len = (size_t)(p - (const unsigned char *)uri);
-	if (nparams > PARAMS_FEW &&
-	    *len + nparams * PARAM_MEMORY + FIELDS_MEMORY > HEAD_MEMORY)
-		return URI_MANY;
 	return found;
 }
 
@@ -66,6 +59,43 @@ head_path(const char *url)
 	if (n == 0)
 		return url;
 	return str_or(strchr(url + n, '/'), "/");
+}
+
+struct head_sum {
+	struct MHD_Connection	*conn;
+	size_t			 size;
+};
+
+static enum MHD_Result
+add_trailer(void *arg, enum MHD_ValueKind kind, const char *name,
+    size_t name_len, const char *value, size_t len)
+{
+	struct head_sum	*sum = arg;
+
+	(void)kind;
+	/* Version 0.9 can list the last header field here once more. */
+	if (value != MHD_lookup_connection_value(sum->conn, MHD_HEADER_KIND,
+	    name))
+		sum->size += name_len + strlen(": \r\n") + len + FIELD_RECORD;
+	return MHD_YES;
+}
+
+size_t
+head_size(struct MHD_Connection *conn)
+{
+	const union MHD_ConnectionInfo	*info;
+	struct head_sum			 sum = { .conn = conn };
+	int				 n;
+
+	info = MHD_get_connection_info(conn,
+	    MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
+	sum.size = info == NULL ? 0 : info->header_size;
+	/* The first field is from hide_cookies() in server.c. */
+	n = MHD_get_connection_values_n(conn, MHD_HEADER_KIND, NULL, NULL);
+	if (n > 1)
+		sum.size += (size_t)(n - 1) * FIELD_RECORD;
+	MHD_get_connection_values_n(conn, MHD_FOOTER_KIND, add_trailer, &sum);
+	return sum.size;
 }
 
 static void

@@ -6,19 +6,27 @@
 
 #include <microhttpd.h>
 
-#define HEAD_MEMORY 16384	/* that the library has for a request's head */
+/*
+ * The library has one buffer for each connection.  It holds the head of the
+ * request until the response has been sent, and the head of the response must
+ * fit into the rest.  Otherwise the library closes the connection in silence.
+ */
+#define REQUEST_HEAD_MAX	16384	/* by head_size() */
+#define HEAD_MEMORY		(REQUEST_HEAD_MAX + 2000)
 
-enum head_uri { URI_GOOD, URI_CUT, URI_BAD, URI_MANY };
+enum head_uri { URI_GOOD, URI_CUT, URI_BAD };
 
 /*
- * Judges a target as it came: URI_CUT has a NUL (%00), URI_BAD is no URI,
- * URI_MANY has more parameters than the library has memory for.  *len is its
- * length.
+ * Validates a target as it came, and sets *len to its length.  URI_CUT has a
+ * NUL (%00), and URI_BAD is no URI.
  */
 enum head_uri head_uri(const char *uri, size_t *len);
 
 /* The path of a target: points into it, or to a constant. */
 const char *head_path(const char *url);
+
+/* Returns the bytes that the request's head and trailer take in that buffer. */
+size_t head_size(struct MHD_Connection *);
 
 /* The status to refuse a request with for its fields, and why; 0: accept it. */
 unsigned head_fault(struct MHD_Connection *, const char *version,

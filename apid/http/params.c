@@ -19,6 +19,44 @@ params_add(struct params *p, const char *key, const char *val)
 	a->val = xstrdup(val == NULL ? "" : val);
 }
 
+/* Decodes in place.  A "%" without two hexadecimal digits stands for itself. */
+static const char *
+unescape(char *text)
+{
+	const char	*from = text;
+	char		*to = text;
+	uint8_t		 byte;
+
+	while (*from != '\0') {
+		if (from[0] == '%' && from[1] != '\0' &&
+		    hex_decode(from + 1, 2, &byte) == 0) {
+			*to++ = (char)byte;
+			from += 3;
+		} else {
+			*to++ = *from == '+' ? ' ' : *from;
+			from++;
+		}
+	}
+	*to = '\0';
+	return text;
+}
+
+bool
+params_parse(struct params *p, char *query)
+{
+	char	*key, *val;
+
+	while (!str_empty(query)) {
+		if (p->n == PARAMS_MAX)
+			return false;
+		val = strsep(&query, "&");
+		key = strsep(&val, "=");
+		params_add(p, unescape(key),
+		    val == NULL ? NULL : unescape(val));
+	}
+	return true;
+}
+
 void
 params_clear(struct params *p)
 {

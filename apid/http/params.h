@@ -16,6 +16,11 @@ struct param { char *key, *val; };	/* val is "" for a bare key */
 struct params { struct param *item; size_t n; bool set; };	/* any_vec */
 
 void params_add(struct params *, const char *key, const char *val);
+/*
+ * Splits and decodes a query, which may be NULL and is overwritten.  Returns
+ * false if it has more than PARAMS_MAX parameters.
+ */
+bool params_parse(struct params *, char *query);
 void params_clear(struct params *);
 /* First value, or NULL when the key is absent. */
 const char *params_get(const struct params *, const char *key);

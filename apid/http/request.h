@@ -51,6 +51,7 @@ struct request {
 	char			*path;
 	const char		*tail;		/* path after the route's */
 	struct params		 params;
+	bool			 params_cut;	/* There were too many. */
 	struct asker		 asker;
 	struct wbuf		 body;		/* freed after dispatch */
 	char			*body_name;	/* the name in a write's JSON */
@@ -95,6 +96,8 @@ struct request {
 	/* Private to apid/http. */
 	void			(*cancel)(void *);
 	void			*cancel_arg;
+	size_t			 target_bytes;	/* of the URL as it came */
+	size_t			 head_bytes;	/* see head_size() */
 	bool			 begun;		/* dispatched before its body */
 	bool			 pending;	/* waiting, not yet suspended */
 	unsigned		 rounds;	/* polls while it was pending */

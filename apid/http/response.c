@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "apid/http/conn_int.h"
+#include "apid/http/header_check.h"
 #include "apid/http/peer.h"
 #include "apid/http/reply.h"
 #include "apid/http/request.h"
@@ -25,6 +26,8 @@
 #define TEXT_MIN	16384	/* smaller texts are not counted */
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
 #define SMALL_SHARE	16	/* a token with 1/16 of them need not wait */
+#define FIELDS_ROOM	1024	/* of HEAD_MEMORY, for a handler's fields */
+#define LONG_HEAD	"The URL and the header fields are too long; see apid(8)"
 
 /* The last short answer to a write. */
 struct brief {
@@ -178,15 +181,21 @@ on_give(void *arg, uint64_t at, char *buf, size_t max)
 	    n == -2 ? (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR : n;
 }
 
+/* Returns true if the response gets http_config.response_headers. */
+static bool
+has_configured(const struct request *r)
+{
+	return r->route != NULL || consul_version_has(r->apid->agent.version,
+	    CONSUL_ALL_RESPONSE_HEADERS);
+}
+
 static void
 put_headers(const struct request *r, struct MHD_Response *resp)
 {
 	const struct strmap	*extra = &r->apid->http.response_headers;
 	const char		*name, *value;
 	size_t			 i, at = 0;
-	bool			 with_extra = r->route != NULL ||
-	    consul_version_has(r->apid->agent.version,
-	    CONSUL_ALL_RESPONSE_HEADERS);
+	bool			 with_extra = has_configured(r);
 
 	if (r->type != NULL)
 		MHD_add_response_header(resp, "Content-Type", r->type);
@@ -414,6 +423,64 @@ response_given(struct request *r)
 	r->apid->hooks->drained(r->apid);
 }
 
+/* Returns the bytes that http_config.response_headers adds to a response. */
+static size_t
+configured_size(const struct apid *a)
+{
+	const struct strmap	*extra = &a->http.response_headers;
+	size_t			 size = 0;
+
+	for (size_t i = 0; i < extra->n; i++)
+		size += strlen(extra->item[i].key) + strlen(": \r\n") +
+		    strlen(extra->item[i].val);
+	return size;
+}
+
+bool
+response_has_room(struct request *r)
+{
+	r->head_bytes = head_size(r->conn);
+	return r->head_bytes + ((r->method & M_WRITES) == 0 ? 0 :
+	    configured_size(r->apid)) <= REQUEST_HEAD_MAX;
+}
+
+/*
+ * Returns true if the response's head may not fit, as when it repeats a long
+ * path.  A write that has reached its handler can no longer be refused.
+ */
+static bool
+is_too_long(const struct request *r)
+{
+	if ((r->method & M_WRITES) != 0 && r->route != NULL)
+		return false;
+	return r->head_bytes + r->headers.len +
+	    (has_configured(r) ? configured_size(r->apid) : 0) >
+	    REQUEST_HEAD_MAX + FIELDS_ROOM;
+}
+
+void
+response_send_long_head(struct MHD_Connection *conn, unsigned status)
+{
+	char	*text;
+
+	xasprintf(&text, "HTTP/1.1 %u %s\r\nConnection: close\r\n"
+	    "Content-Type: text/plain; charset=utf-8\r\n"
+	    "Content-Length: %zu\r\n\r\n%s", status,
+	    MHD_get_reason_phrase_for(status), strlen(LONG_HEAD), LONG_HEAD);
+	conn_send_last(conn, text);
+	free(text);
+}
+
+enum MHD_Result
+response_refuse_long_head(struct request *r)
+{
+	r->status = 2 * r->target_bytes > r->head_bytes ? 414 : 431;
+	if (!r->answered)
+		reply_text(r, r->status, LONG_HEAD);
+	response_send_long_head(r->conn, r->status);
+	return MHD_NO;
+}
+
 enum MHD_Result
 response_queue(struct request *r)
 {
@@ -421,6 +488,8 @@ response_queue(struct request *r)
 	enum MHD_Result		 rc;
 
 	r->queued = true;
+	if (is_too_long(r))
+		return response_refuse_long_head(r);
 	if (r->method != M_GET && r->response == NULL && r->give == NULL &&
 	    r->answer.len > 0 && r->answer.len <= BRIEF_MAX)
 		share_brief(r);

@@ -36,6 +36,15 @@ struct response {
 struct responses *responses_new(void);
 void responses_free(struct responses *);
 
+/*
+ * Returns true if the request's head, as far as it has arrived, is within the
+ * limit.  That leaves room for the head of any response to a write.
+ */
+bool response_has_room(struct request *);
+/* Refuses a long head without the library, which may have no room for that. */
+void response_send_long_head(struct MHD_Connection *, unsigned status);
+/* The same for a request, with status 414 or 431.  Returns MHD_NO, to close. */
+enum MHD_Result response_refuse_long_head(struct request *);
 /* Passes the response of an answered request to the library. */
 enum MHD_Result response_queue(struct request *);
 /* Adds to give_bytes of a response with a source.  It can cut off others. */

@@ -50,12 +50,23 @@ is_folder(const struct apid *a, const char *path)
 	return false;
 }
 
+bool
+reply_many_params(struct request *r)
+{
+	if (r->params_cut)
+		reply_text(r, 414, "too many query parameters; the limit is %d",
+		    PARAMS_MAX);
+	return r->params_cut;
+}
+
 /* Sends the client to path and end, with the same query. */
 static void
 redirect_query(struct request *r, const char *path, const char *end)
 {
 	struct wbuf	b;
 
+	if (reply_many_params(r))
+		return;
 	wb_init(&b, 0);
 	path_write(path, &b);
 	wb_str(&b, end);

@@ -47,6 +47,8 @@ struct route {
 const struct route *route_find(const struct apid *, const char *path);
 /* Replies to a path without a route: 301 if it only lacks a '/', else 404. */
 void reply_no_route(struct request *);
+/* Replies 414 and returns true if the query has too many parameters. */
+bool reply_many_params(struct request *);
 /* Redirects to the result of path_clean().  False: the path is clean. */
 bool reply_clean(struct request *);
 

@@ -49,6 +49,7 @@
 #define RUNS_PER_TURN	8	/* so that clients do not hold up answers */
 #define BODIES_MAX	(128u << 20)	/* bytes of all requests' bodies */
 #define DROPPED_MAX	(256u << 20)	/* of one that is refused */
+#define HEAD_FULL_GAP	512	/* A buffer with less room counts as full. */
 
 static void
 listener_free(struct listener *l)
@@ -144,16 +145,6 @@ run_kicked(void *arg)
 
 /* ---- requests ---- */
 
-static enum MHD_Result
-on_query(void *arg, enum MHD_ValueKind kind, const char *key, const char *val)
-{
-	struct request	*r = arg;
-
-	(void)kind;
-	params_add(&r->params, key, val);
-	return MHD_YES;
-}
-
 /* The configuration may allow longer values of keys, or transactions. */
 static size_t
 body_max(const struct conf_http *h)
@@ -172,6 +163,7 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
     const char *method)
 {
 	struct request	*r = xcalloc(1, sizeof(*r));
+	struct conn	*c = conn_of(conn);
 
 	r->apid = l->apid;
 	r->listener = l;
@@ -185,7 +177,13 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
 	wb_init(&r->body, body_max(&l->apid->http));
 	wb_init(&r->answer, 0);
 	wb_init(&r->headers, 0);
-	MHD_get_connection_values(conn, MHD_GET_ARGUMENT_KIND, on_query, r);
+	if (c == NULL)
+		return r;
+	c->r = r;
+	r->target_bytes = (size_t)(c->uri_end - url);
+	if (c->query != NULL)
+		c->query[0] = c->query_first;
+	r->params_cut = !params_parse(&r->params, c->query);
 	return r;
 }
 
@@ -310,19 +308,35 @@ take_body(struct request *r, const char *data, size_t n)
  * the library gives it to on_access(), where the struct request will stand
  * later.
  */
-static char	 cut_uri, bad_uri, many_uri;
+static char	 cut_uri, bad_uri;
 
 /*
- * The library drops oversized queries silently, without an answer; cut it here
- * to answer 414.
+ * Makes the query look empty to the library, until request_new() parses it.
+ * Version 0.9 never answers if the parameters fill its buffer.  Version 1.0.1
+ * garbles a stray "%", and crashes on a long request whose last parameter has
+ * no value and which has no header fields.
  */
 static void
-drop_query(const char *uri)
+hide_query(struct conn *c, const char *uri)
 {
-	char	*query = strchr((char *)(uintptr_t)uri, '?');
+	c->query = strchr((char *)(uintptr_t)uri, '?');
+	if (c->query == NULL)
+		return;
+	c->query_first = *++c->query;
+	c->query[0] = '\0';
+}
 
-	if (query != NULL)
-		query[1] = '\0';
+/*
+ * The library parses the first Cookie field in a copy, which would halve the
+ * limit for cookies.  We use none, so an empty field goes first.  Version 1.0.1
+ * reuses the buffer behind the last field's value, so this value must be the
+ * NUL that ends the request line.  tests/net/long-requests covers this.
+ */
+static void
+hide_cookies(struct MHD_Connection *conn, const char *version)
+{
+	(void)MHD_set_connection_value(conn, MHD_HEADER_KIND,
+	    MHD_HTTP_HEADER_COOKIE, version + strlen(version));
 }
 
 static void *
@@ -330,28 +344,21 @@ on_uri(void *arg, const char *uri, struct MHD_Connection *conn)
 {
 	struct conn	*c = conn_of(conn);
 	size_t		 len;
+	enum head_uri	 found = head_uri(uri, &len);
 
 	(void)arg;
-	switch (head_uri(uri, &len)) {
-	case URI_CUT:
-		return &cut_uri;
-	case URI_BAD:
+	if (c == NULL)
 		return &bad_uri;
-	case URI_MANY:
-		drop_query(uri);
-		return &many_uri;
-	case URI_GOOD:
-		break;
-	}
-	if (c != NULL)
-		c->uri_end = uri + len;
-	return NULL;
+	c->uri_end = uri + len;
+	hide_query(c, uri);
+	hide_cookies(conn, c->uri_end + 1);
+	return found == URI_CUT ? &cut_uri : found == URI_BAD ? &bad_uri : NULL;
 }
 
 static bool
 is_mark(const void *p)
 {
-	return p == NULL || p == &cut_uri || p == &bad_uri || p == &many_uri;
+	return p == NULL || p == &cut_uri || p == &bad_uri;
 }
 
 /*
@@ -367,10 +374,7 @@ refuse_head(struct request *r, const void *mark, const char *version)
 
 	if (mark == &cut_uri)
 		text = "%00 in a path or query";
-	else if (mark == &many_uri) {
-		text = "414 URI Too Long: too many parameters";
-		status = 414;
-	} else if (mark == NULL && (c == NULL || c->uri_end + 1 == version))
+	else if (mark == NULL && c != NULL && c->uri_end + 1 == version)
 		status = head_fault(r->conn, version, &text);
 	if (status == 0)
 		return false;
@@ -526,8 +530,8 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 		if (refuse_uncertified(l, conn))
 			return MHD_NO;
 		*con_cls = r = request_new(l, conn, url, method);
-		if (c != NULL)
-			c->r = r;
+		if (!response_has_room(r))
+			return response_refuse_long_head(r);
 		/* With ACLs, begin() decides by the token. */
 		if (((!l->apid->http.acl || is_streamed(r)) &&
 		    refuse_excess(r)) || refuse_head(r, mark, version))
@@ -556,9 +560,12 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	}
 	if (r->pending)
 		;		/* dispatched before, and not answered yet */
-	else if (!r->begun)
+	else if (!r->begun) {
+		/* A trailer may have come with the body. */
+		if (!response_has_room(r))
+			return response_refuse_long_head(r);
 		begin(r);
-	else if (r->took != NULL)
+	} else if (r->took != NULL)
 		r->took(r);
 	if (r->answered)
 		return response_queue(r);
@@ -566,6 +573,10 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	return MHD_YES;
 }
 
+/*
+ * If a head leaves no room to parse cookies, version 0.9 ends the request
+ * before on_access(), and its own refusal may not fit either.
+ */
 static void
 on_completed(void *arg, struct MHD_Connection *conn, void **con_cls,
     enum MHD_RequestTerminationCode code)
@@ -576,6 +587,8 @@ on_completed(void *arg, struct MHD_Connection *conn, void **con_cls,
 	(void)code;
 	if (!is_mark(*con_cls))
 		request_free(*con_cls);
+	else if (head_size(conn) > HEAD_MEMORY - HEAD_FULL_GAP)
+		response_send_long_head(conn, 431);
 	*con_cls = NULL;
 	if (c != NULL)
 		conn_request_ended(c);

@@ -158,6 +158,15 @@ https_client_fault(struct MHD_Connection *conn)
 }
 
 void
+https_send(struct MHD_Connection *conn, const char *text)
+{
+	gnutls_session_t	session = session_of(conn);
+
+	if (session != NULL)
+		(void)gnutls_record_send(session, text, strlen(text));
+}
+
+void
 https_send_alert(struct MHD_Connection *conn)
 {
 	gnutls_session_t	session = session_of(conn);

@@ -26,6 +26,8 @@ void https_options(const struct conf_tls *, const char *priorities,
  * and otherwise the reason as a constant.
  */
 const char *https_client_fault(struct MHD_Connection *);
+/* Writes the text to the TLS session, if the socket has room for it. */
+void https_send(struct MHD_Connection *, const char *text);
 /* Sends the TLS alert "bad certificate".  The caller closes the connection. */
 void https_send_alert(struct MHD_Connection *);
 

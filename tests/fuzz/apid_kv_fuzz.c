@@ -109,24 +109,6 @@ unescaped(const char *s, size_t n)
 }
 
 static void
-add_params(struct request *r, char *query)
-{
-	char	*pair, *val, *p;
-
-	while ((pair = strsep(&query, "&")) != NULL) {
-		for (p = pair; *p != '\0'; p++)
-			if (*p == '+')
-				*p = ' ';
-		if ((val = strchr(pair, '=')) != NULL) {
-			*val++ = '\0';
-			MHD_http_unescape(val);
-		}
-		MHD_http_unescape(pair);
-		params_add(&r->params, pair, val);
-	}
-}
-
-static void
 request_init(struct request *r, struct apid *a, char *line,
     const uint8_t *body, size_t len)
 {
@@ -145,8 +127,7 @@ request_init(struct request *r, struct apid *a, char *line,
 	query = uri;
 	(void)strsep(&query, "?");
 	r->path = unescaped(uri, strlen(uri));
-	if (query != NULL)
-		add_params(r, query);
+	r->params_cut = !params_parse(&r->params, query);
 }
 
 static void

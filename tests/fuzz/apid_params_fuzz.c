@@ -1,7 +1,7 @@
 /*
  * apid/params: a cleaned path is clean, absolute and without "." elements,
- * whatever came; a parameter that was added is found.  Input: the path, and
- * behind a '?' "key=value&key".
+ * whatever came; a query reads the same after it has been written again.
+ * Input: the path, and behind a '?' "key=value&key".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -31,24 +31,42 @@ check_path(const char *path)
 	free(clean);
 }
 
+static char *
+query_of(const struct params *p)
+{
+	struct wbuf	b;
+
+	wb_init(&b, 0);
+	params_write(p, &b);
+	return wb_detach_str(&b);
+}
+
 static void
 check_query(char *query)
 {
-	struct params	 p = { 0 };
+	struct params	 p = { 0 }, again = { 0 };
 	struct strs	 all = { 0 };
-	char		*pair, *val;
+	char		*written;
 	bool		 b;
 
-	while ((pair = strsep(&query, "&")) != NULL) {
-		if ((val = strchr(pair, '=')) != NULL)
-			*val++ = '\0';
-		params_add(&p, pair, val);
-		if (p.n < PARAMS_MAX && params_get(&p, pair) == NULL)
+	if (!params_parse(&p, query) && p.n != PARAMS_MAX)
+		abort();
+	written = query_of(&p);
+	/* An empty last parameter is not written. */
+	if (!params_parse(&again, written + (p.n > 0)) || again.n > p.n ||
+	    again.n + 1 < p.n)
+		abort();
+	for (size_t i = 0; i < again.n; i++) {
+		if (strcmp(again.item[i].key, p.item[i].key) != 0 ||
+		    strcmp(again.item[i].val, p.item[i].val) != 0 ||
+		    params_get(&p, p.item[i].key) == NULL)
 			abort();
-		(void)bool_parse(str_or(val, ""), &b);
-		params_all(&p, pair, &all);
+		(void)bool_parse(p.item[i].val, &b);
+		params_all(&p, p.item[i].key, &all);
 		strs_clear(&all);
 	}
+	free(written);
+	params_clear(&again);
 	params_clear(&p);
 }
 

@@ -59,6 +59,50 @@ START_TEST(parameters_past_the_limit_are_dropped)
 }
 END_TEST
 
+static const struct { const char *query, *written; } queries[] = {
+	{ "", "" },
+	{ "stale", "?stale" },
+	{ "a=1&b&c=&", "?a=1&b&c" },
+	{ "&a&&=b", "?&a&&=b" },
+	{ "a=b=c%26d", "?a=b%3Dc%26d" },
+	{ "a+b=c+d%2Be%2b", "?a%20b=c%20d%2Be%2B" },
+	{ "note=at%2095%", "?note=at%2095%25" },
+	{ "a=%zz%%41%2541%4&b=%+1", "?a=%25zz%25A%2541%254&b=%25%201" }
+};
+
+START_TEST(a_query_is_split_and_decoded)
+{
+	struct params	 p = { 0 };
+	struct wbuf	 b;
+	char		*text = xstrdup(queries[_i].query);
+
+	ck_assert(params_parse(&p, text));
+	free(text);
+	wb_init(&b, 0);
+	params_write(&p, &b);
+	text = wb_detach_str(&b);
+	ck_assert_str_eq(text, queries[_i].written);
+	free(text);
+	params_clear(&p);
+}
+END_TEST
+
+START_TEST(a_query_with_too_many_parameters_is_reported)
+{
+	struct params	 p = { 0 };
+	struct wbuf	 b;
+	char		*text;
+
+	wb_init(&b, 0);
+	for (int i = 0; i < _i; i++)
+		wb_str(&b, "a&");
+	text = wb_detach_str(&b);
+	ck_assert_int_eq(params_parse(&p, text), _i <= PARAMS_MAX);
+	free(text);
+	params_clear(&p);
+}
+END_TEST
+
 static const struct { const char *path, *clean; } paths[] = {
 	{ "/", NULL },
 	{ "/v1/catalog/nodes", NULL },
@@ -177,6 +221,10 @@ main(void)
 	tcase_add_test(tc, repeated_keys_are_all_kept_in_order);
 	tcase_add_test(tc, bare_key_is_there_and_empty);
 	tcase_add_test(tc, parameters_past_the_limit_are_dropped);
+	tcase_add_loop_test(tc, a_query_is_split_and_decoded, 0,
+	    (int)NELEM(queries));
+	tcase_add_loop_test(tc, a_query_with_too_many_parameters_is_reported,
+	    PARAMS_MAX - 1, PARAMS_MAX + 2);
 	tcase_add_loop_test(tc, paths_are_cleaned, 0, (int)NELEM(paths));
 	tcase_add_loop_test(tc, a_write_is_not_redirected, 0,
 	    (int)NELEM(requests));
