@@ -287,7 +287,7 @@ deps-unit: deps-build
 deps-test: deps-unit
 	@$(DEPS) test || [ "$$(id -u)" -ne 0 ]
 deps-all: deps-test
-	@$(DEPS) interop peers docker package || [ "$$(id -u)" -ne 0 ]
+	@$(DEPS) interop peers docker microhttpd package || [ "$$(id -u)" -ne 0 ]
 users: deps-test
 	@mk/users
 $(UNIT:=.o) $(call helpers,common): | deps-unit
