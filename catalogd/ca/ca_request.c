@@ -77,7 +77,8 @@ read_address(const ASN1_OCTET_STRING *ip, struct ca_request *r)
 	struct sockaddr_storage	 address;
 	char			 text[ADDR_TEXT_MAX];
 
-	if (addr_from_bytes(ip->data, (size_t)ip->length, 0, &address) == -1)
+	if (addr_from_bytes(ASN1_STRING_get0_data(ip),
+	    (size_t)ASN1_STRING_length(ip), 0, &address) == -1)
 		return "the CSR contains an invalid IP address";
 	addr_ip(&address, text, sizeof(text));
 	if (strcmp(text, "127.0.0.1") == 0 || strcmp(text, "::1") == 0)
@@ -96,7 +97,7 @@ read_name(const GENERAL_NAME *g, struct ca_request *r, char **uri)
 		return read_address(g->d.ip, r);
 	if (g->type != GEN_DNS && g->type != GEN_URI)
 		return NULL;	/* it is left out of the certificate */
-	if (g->type == GEN_DNS && g->d.ia5->length > DNS_MAX)
+	if (g->type == GEN_DNS && ASN1_STRING_length(g->d.ia5) > DNS_MAX)
 		return "a name in the CSR is too long";
 	if (g->type == GEN_URI && *uri != NULL)
 		return "the CSR has more than one URI";

@@ -6,13 +6,20 @@
 
 #include "common/pki/trust.h"
 
+/* The type of a certificate in the arguments of is_issuer(). */
+#if OPENSSL_VERSION_MAJOR >= 4
+typedef const X509 chain_cert;
+#else
+typedef X509 chain_cert;
+#endif
+
 /*
  * OpenSSL takes the first CA whose subject matches and does not try another, so
  * without key identifiers the signature has to decide.  Whether the CA may sign
  * certificates is checked later, with a better message.
  */
 static int
-is_issuer(X509_STORE_CTX *ctx, X509 *cert, X509 *issuer)
+is_issuer(X509_STORE_CTX *ctx, chain_cert *cert, chain_cert *issuer)
 {
 	int	rc = X509_check_issued(issuer, cert);
 
