@@ -5,6 +5,7 @@
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "common/base/limit.h"
@@ -23,6 +24,7 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/log_budget.h"
 #include "common/privsep/loop_report.h"
+#include "common/proxy/listen_table.h"
 
 /*
  * Probes at once; those due wait for their turn.  A slot stands for one
@@ -78,6 +80,7 @@ struct checks {
 	bool			 stopped;
 	bool			 fast;		/* enable_fast_checks */
 	struct listeners	*listeners;	/* or NULL */
+	uint8_t			 reached[(UINT16_MAX + 1) / NBBY];	/* ports */
 };
 
 static int
@@ -89,6 +92,7 @@ RB_GENERATE_INTERNAL(check_tree, check, entry, check_cmp,
     __attribute__((unused)) static)
 
 static void	 run_due(void *);
+static void	 on_dialed(const struct msg_check *, uint16_t, int, void *);
 
 static struct check *
 check_of(struct sched_entry *e)
@@ -148,6 +152,8 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	prober->net.slots = cs->slots = prober->net.external ?
 	    limit_new(LIMIT_external_checks, probes_max() / 2) :
 	    limit_new(LIMIT_network_checks, probes_max());
+	prober->net.dialed = on_dialed;
+	prober->net.dialed_arg = cs;
 	cs->prober = prober;
 	cs->fn = fn;
 	cs->arg = arg;
@@ -225,13 +231,18 @@ on_listener_changed(void *arg)
 	}
 }
 
-/* Only a run's first connection counts, because a redirect leads elsewhere. */
 static void
-on_dialed(const struct msg_check *def, int fd, void *arg)
+on_dialed(const struct msg_check *def, uint16_t port, int fd, void *arg)
 {
 	struct checks	*cs = arg;
-	struct check	*c = check_find(cs, def->id);
+	struct check	*c;
 
+	if (fd != -1)
+		setbit(cs->reached, port);
+	if (!cs->fast)
+		return;
+	c = check_find(cs, def->id);
+	/* Only a run's first connection counts; a redirect leads elsewhere. */
 	if (!c->fast.enabled || c->dialed)
 		return;
 	c->dialed = true;
@@ -254,8 +265,6 @@ void
 checks_enable_fast(struct checks *cs)
 {
 	cs->fast = true;
-	cs->prober->net.dialed = on_dialed;
-	cs->prober->net.dialed_arg = cs;
 	if ((cs->listeners = listeners_new(cs->ev, on_listener_changed)) == NULL)
 		log_warn("enable_fast_checks: only regular runs will notice "
 		    "a closed port, because NETLINK_SOCK_DIAG is unavailable");
@@ -325,6 +334,20 @@ retry_restored(struct check *c, const char *status, uint64_t now)
 }
 
 /*
+ * A TCP port that has accepted no check is down, not overloaded.  The host is
+ * not compared, because one listener can have many names and addresses.
+ */
+static bool
+port_is_down(const struct check *c)
+{
+	struct listen_target	 target;
+
+	return c->def.kind != CHECK_UDP && c->def.kind != CHECK_DNS &&
+	    listen_target_parse(&target, c->def.target) &&
+	    isclr(c->checks->reached, target.at.port);
+}
+
+/*
  * Restored checks start together, and can overload a target that they share.
  * That also affects a regular run which follows closely.  Returns true if such
  * a run has timed out.  Call this before sched_done().
@@ -335,7 +358,8 @@ timed_out_early(const struct check *c, const char *status, uint64_t now)
 	uint64_t	 age = c->sched.due_ms - c->restored_ms;
 
 	return c->early && age <= SETTLE_MS && age < c->sched.interval_ms &&
-	    str_equal(status, critical) && now >= c->timeout_at_ms;
+	    str_equal(status, critical) && now >= c->timeout_at_ms &&
+	    !port_is_down(c);
 }
 
 /* Repeats that run once.  The target first gets time to empty its queue. */

@@ -27,6 +27,7 @@ struct conn {
 	struct dial		*dial;
 	bool			 begun, up;
 	int			 fd;
+	uint16_t		 port;
 	struct secure		*secure;	/* NULL without TLS */
 	struct poll_item	 item;
 	struct wbuf		 out;
@@ -247,7 +248,7 @@ on_dial(int fd, bool refused, const char *error, void *arg)
 
 	c->dial = NULL;
 	if (c->net->dialed != NULL && c->check != NULL && (fd != -1 || refused))
-		c->net->dialed(c->check, fd, c->net->dialed_arg);
+		c->net->dialed(c->check, c->port, fd, c->net->dialed_arg);
 	if (fd == -1) {
 		down(c, error);
 		return;
@@ -301,6 +302,7 @@ conn_start(struct net *net, const struct msg_check *check,
 	c->net = net;
 	c->check = net->external ? NULL : check;
 	c->fd = -1;
+	c->port = t->port;
 	if (t->tls)
 		c->secure = secure_new(t->host, tls);
 	c->ops = ops;

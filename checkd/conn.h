@@ -20,8 +20,8 @@ struct net {
 	struct limit		*slots;		/* set by checks_new() */
 	struct nets		 allow;
 	/* If set, it borrows each socket of a check, or gets -1 if refused. */
-	void			(*dialed)(const struct msg_check *, int fd,
-				    void *arg);
+	void			(*dialed)(const struct msg_check *,
+				    uint16_t port, int fd, void *arg);
 	void			*dialed_arg;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

@@ -848,6 +848,52 @@ listen_silently(const char *host, uint16_t port, int fds[2])
 }
 
 static void
+restore(struct world *w, const char *host, uint16_t port)
+{
+	struct msg_check c = { .id = xstrdup(host), .kind = CHECK_TCP,
+	    .status = xstrdup("passing"), .unconfirmed = true,
+	    .interval = NS_PER_S, .timeout = 500 * NS_PER_MS };
+
+	xasprintf(&c.target, "%s:%u", host, port);
+	checks_set(w->checks, &c);
+}
+
+/* Returns true if the first timeout of a restored check was its result. */
+static bool
+first_timeout_counts(struct world *w, uint16_t port)
+{
+	size_t	 want = w->nresults + 1;
+	int	 fds[2];
+
+	listen_silently("127.0.0.2", port, fds);
+	restore(w, "127.0.0.2", port);
+	/* A repeat of the run could not time out within this second. */
+	spin(w, want, 1000);
+	checks_remove(w->checks, "127.0.0.2");
+	close(fds[0]);
+	close(fds[1]);
+	return w->nresults == want && strcmp(w->status, "critical") == 0;
+}
+
+START_TEST(an_early_timeout_counts_unless_a_check_has_reached_that_port)
+{
+	struct world	 w;
+
+	unit_clock_start();
+	world_init(&w);
+	ck_assert(first_timeout_counts(&w, w.port));
+	/* This check is not a restored one, and has another address. */
+	set(&w, "a", w.port, 20);
+	spin(&w, 2, UNIT_HANG_MS);
+	ck_assert_str_eq(w.status, "passing");
+	checks_remove(w.checks, "a");
+	ck_assert(!first_timeout_counts(&w, w.port));
+	ck_assert(first_timeout_counts(&w, w.dead));
+	world_clear(&w);
+}
+END_TEST
+
+static void
 aim_at_name(struct world *w, struct msg_check *c, const char *owner,
     const char *name)
 {
@@ -936,6 +982,7 @@ END_TEST
 UNIT_MAIN("checkd_probe",
     a_congested_link_gets_one_result_of_a_check,
     only_the_second_timeout_of_a_restored_check_counts,
+    an_early_timeout_counts_unless_a_check_has_reached_that_port,
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
     no_form_of_url_escapes_the_allowed_targets,
