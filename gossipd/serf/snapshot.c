@@ -171,7 +171,7 @@ snapshot_replay(struct snapshot *s, const char *text, size_t len,
 	while (len > 0) {
 		/* A last line without its end was torn off in writing. */
 		if ((end = memchr(text, '\n', len)) == NULL)
-			return;
+			break;
 		n = (size_t)(end - text);
 		if (n < sizeof(line) && memchr(text, '\0', n) == NULL) {
 			memcpy(line, text, n);
@@ -181,6 +181,12 @@ snapshot_replay(struct snapshot *s, const char *text, size_t len,
 		text += n + 1;
 		len -= n + 1;
 	}
+	/*
+	 * Versions before 0.10 wrote no address.  They dropped "leave" at their
+	 * next start, and then listed only the node itself.
+	 */
+	if (s->address[0] == '\0' && s->n <= 1 && !rejoin_after_leave)
+		s->outside = true;
 }
 
 struct serf_clocks

@@ -110,7 +110,34 @@ START_TEST(who_came_while_we_left_is_not_rejoined)
 }
 END_TEST
 
+static bool
+is_outside(const char *text, bool rejoin_after_leave)
+{
+	struct snapshot	*s = snapshot_new();
+	bool		 outside;
+
+	snapshot_replay(s, text, strlen(text), rejoin_after_leave);
+	outside = snapshot_is_outside(s);
+	snapshot_free(s);
+	return outside;
+}
+
+START_TEST(only_an_old_snapshot_without_other_members_counts_as_a_leave)
+{
+#define SELF	"alive: self 10.0.0.2:1\n"
+#define OTHER	"alive: other 10.0.0.3:1\n"
+	ck_assert(is_outside("clock: 3\n", false));
+	ck_assert(is_outside(SELF, false));
+	ck_assert(is_outside(SELF "alive: torn 10.0", false));
+	ck_assert(is_outside(SELF OTHER "not-alive: other\n", false));
+	ck_assert(!is_outside(SELF, true));
+	ck_assert(!is_outside(SELF OTHER, false));
+	ck_assert(!is_outside(SELF "# address: 10.0.0.2\n", false));
+}
+END_TEST
+
 UNIT_MAIN("gossipd_snapshot",
+    only_an_old_snapshot_without_other_members_counts_as_a_leave,
     a_snapshot_is_replayed_in_order,
     after_a_leave_nobody_is_rejoined_unless_told_to,
     a_snapshot_says_what_changed_and_can_be_rewritten,
