@@ -22,7 +22,8 @@
 struct address_watch {
 	struct ev_timer		*timer;
 	struct address_move	 move[OWN_ADDRESSES];
-	char			*last;		/* the last working address */
+	struct strs		 last;		/* see return_to_last() */
+	bool			 last_known;	/* gossipd has reported it */
 	bool			 reached;	/* a member, since the start */
 	unsigned		 grace;		/* 0: too late to return */
 };
@@ -76,44 +77,62 @@ poll_address(struct parent *p, const struct iface_vec *ifaces,
 	free(from);
 }
 
+/* Returns true if the agent would now choose the address, and has moved to it. */
+static bool
+move_if_chosen(struct parent *p, const struct iface_vec *ifaces, const char *to)
+{
+	struct config	 fresh;
+	char		*from;
+
+	if (str_equal(to, p->cfg.agent.advertise_addr) ||
+	    !address_is_better(ifaces, to, p->cfg.agent.bind_addr))
+		return false;
+	from = xstrdup(p->cfg.agent.advertise_addr);
+	if (config_addresses_now(&p->cfg, ifaces, &fresh, NULL) &&
+	    str_equal(fresh.agent.advertise_addr, to))
+		move_agent(p, &fresh, from, to);
+	config_clear(&fresh);
+	free(from);
+	return str_equal(to, p->cfg.agent.advertise_addr);
+}
+
 /*
  * An agent that starts before DHCP can choose the address of a second network.
- * It moves once, when it would choose its last working address again.
+ * It moves once, when it would choose its last working address again.  If it
+ * remembers none, it waits for those that its listeners lacked at the start.
  */
 static void
 return_to_last(struct parent *p, const struct iface_vec *ifaces)
 {
-	struct address_watch	*w = p->address_watch;
-	struct config		 fresh;
-	char			*from;
+	struct address_watch *w = p->address_watch;
 
-	if (w->grace == 0 || p->phase != SUITE_RUNNING)
+	if (w->grace == 0 || !w->last_known || p->phase != SUITE_RUNNING)
 		return;
 	w->grace -= w->reached;
-	if (str_equal(w->last, p->cfg.agent.advertise_addr) ||
-	    !address_is_better(ifaces, w->last, p->cfg.agent.bind_addr))
-		return;
-	from = xstrdup(p->cfg.agent.advertise_addr);
-	if (config_addresses_now(&p->cfg, ifaces, &fresh, NULL) &&
-	    str_equal(fresh.agent.advertise_addr, w->last))
-		move_agent(p, &fresh, from, w->last);
-	if (str_equal(w->last, p->cfg.agent.advertise_addr))
-		w->grace = 0;
-	config_clear(&fresh);
-	free(from);
+	for (size_t i = 0; i < w->last.n; i++)
+		if (move_if_chosen(p, ifaces, w->last.item[i])) {
+			w->grace = 0;
+			break;
+		}
 }
 
 void
 address_set_last(struct parent *p, const struct imsg *m)
 {
-	struct address_watch *w = p->address_watch;
+	struct address_watch	*w = p->address_watch;
+	char			*ip;
 
 	if (w == NULL)
 		return;
 	if (m->len == 0)
 		w->reached = true;
-	else if (w->last == NULL)
-		w->last = xmemdup_str(m->body, m->len);
+	else if (!w->last_known && m->id == 0) {
+		strs_clear(&w->last);
+		ip = xmemdup_str(m->body, m->len);
+		strs_add(&w->last, ip);
+		free(ip);
+	}
+	w->last_known = true;
 }
 
 static void
@@ -146,6 +165,9 @@ address_watch_start(struct parent *p)
 	p->address_watch = xcalloc(1, sizeof(*p->address_watch));
 	p->address_watch->timer = ev_timer_new(p->ev, on_poll, p);
 	p->address_watch->grace = GRACE_POLLS;
+	for (const struct bound *b = p->bound; b < p->bound + p->nbound; b++)
+		if (b->late && !strs_has(&p->address_watch->last, b->ip))
+			strs_add(&p->address_watch->last, b->ip);
 	on_poll(p);
 }
 
@@ -159,7 +181,7 @@ address_watch_stop(struct parent *p)
 	for (i = 0; i < OWN_ADDRESSES; i++)
 		address_move_clear(&p->address_watch->move[i]);
 	ev_timer_free(p->address_watch->timer);
-	free(p->address_watch->last);
+	strs_clear(&p->address_watch->last);
 	free(p->address_watch);
 	p->address_watch = NULL;
 }

@@ -25,13 +25,14 @@
 static void
 send_last_address(struct gossipd *g)
 {
-	const char *ip = snapshot_address(g->lan.snapshot);
+	const bool	 is_new = *snapshot_address(g->lan.snapshot) == '\0';
+	const char	*ip;
 
-	if (*ip == '\0')
+	if (is_new)
 		snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr);
-	else
-		ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, 0, ip,
-		    strlen(ip), -1);
+	ip = snapshot_address(g->lan.snapshot);
+	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, is_new, ip,
+	    strlen(ip), -1);
 }
 
 static void
