@@ -266,8 +266,9 @@ hub_retransmits(const struct swim *s)
 /*
  * Only a hub can know that a member is dead, and even a hub may have been cut
  * off.  So the member must also have had the time to refute a suspicion.
- * Without a hub, a spoke believes only the death of a member that it reaches,
- * because no other could refute it.
+ * Without a hub, a spoke doubts the death of a member whose last reply was
+ * relayed, because its refutation could not arrive.  It believes the death of
+ * one that has never replied, or it would keep dead teammates after a restart.
  */
 bool
 hub_doubts_death(const struct swim *s, uint64_t now, const struct ml_claim *c)
@@ -279,7 +280,7 @@ hub_doubts_death(const struct swim *s, uint64_t now, const struct ml_claim *c)
 		return false;
 	if (hub_count(s) == 0)
 		return hub_is_between(s, v->id->num) &&
-		    !reach_is_direct(s, v->id->num);
+		    reach_is_relayed(s, v->id->num);
 	return !is_server(s, idents_find(s->idents, c->from)) ||
 	    v->state != SWIM_SUSPECT || v->inc != c->inc ||
 	    swim_age_ms(v, now) * NS_PER_MS < swim_suspicion_min(

@@ -166,6 +166,12 @@ reach_is_direct(const struct swim *s, uint32_t num)
 }
 
 bool
+reach_is_relayed(const struct swim *s, uint32_t num)
+{
+	return num < s->reach->n && s->reach->record[num].relayed > 0;
+}
+
+bool
 reach_is_empty(const struct swim *s)
 {
 	return s->reach->n == 0;

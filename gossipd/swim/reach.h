@@ -40,6 +40,8 @@ void reach_forget(struct swim *, uint32_t num);
 
 /* On a spoke, returns true if the member's last reply was direct. */
 bool reach_is_direct(const struct swim *, uint32_t num);
+/* On a spoke, returns true if that reply came through another member. */
+bool reach_is_relayed(const struct swim *, uint32_t num);
 /* Returns true if no member has a record. */
 bool reach_is_empty(const struct swim *);
 struct reach_report reach_report(const struct swim *, uint32_t num);

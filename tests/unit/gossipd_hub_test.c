@@ -200,6 +200,23 @@ START_TEST(a_client_that_restarts_without_servers_keeps_the_other_teams)
 }
 END_TEST
 
+START_TEST(a_client_that_restarts_without_servers_drops_a_dead_teammate)
+{
+	cluster(9, 2, true);
+	cut_server(true);
+	mesh_run(&m, 120000);
+	mesh_stop(&m.node[3]);
+	mesh_stop(&m.node[5]);
+	ck_assert_ptr_null(mesh_exchange(mesh_start(&m, &m.node[3]), &m.node[1],
+	    true));
+	ck_assert_int_eq(mesh_status(&m.node[3], &m.node[5]), MEMBER_ALIVE);
+	mesh_run(&m, 300000);
+	ck_assert_int_eq(mesh_status(&m.node[3], &m.node[5]), MEMBER_FAILED);
+	ck_assert_uint_eq(serf_count(m.node[3].serf, MEMBER_ALIVE), 7);
+	mesh_free(&m);
+}
+END_TEST
+
 /* The server hears of only some accusations, and refutations prevent most deaths. */
 START_TEST(the_server_always_has_the_cause_while_clients_are_separated)
 {
@@ -297,6 +314,7 @@ UNIT_MAIN("gossipd_hub",
     without_servers_a_team_notices_only_its_own_deaths,
     without_servers_a_teammate_cannot_report_another_team_as_dead,
     a_client_that_restarts_without_servers_keeps_the_other_teams,
+    a_client_that_restarts_without_servers_drops_a_dead_teammate,
     the_server_always_has_the_cause_while_clients_are_separated,
     unreachable_members_are_reported_until_the_port_opens,
     a_member_that_keeps_returning_is_reported_for_a_while,
