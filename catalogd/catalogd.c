@@ -661,6 +661,7 @@ start_agent(struct catalogd *c)
 	notes_start(c);
 	c->agent = agent_new(&ops, c->tokens, seed());
 	aops.is_shared = c->server != NULL ? catalogd_is_shared : NULL;
+	aops.shared_ttl_ms = c->server != NULL ? catalogd_shared_ttl_ms : NULL;
 	c->api = agent_api_new(c->agent, &aops);
 	catalogd_sync_start(c, seed());
 	c->views = views_new(&vops, c->conf.datacenter,

@@ -64,3 +64,15 @@ catalogd_is_shared(const char *id, bool of_check, void *arg)
 	return of_check ? store_shared_check(store, id) != NULL :
 	    store_shared_service(store, id) != NULL;
 }
+
+uint64_t
+catalogd_shared_ttl_ms(const char *id, void *arg)
+{
+	const struct catalogd		*c = arg;
+	const struct shared_check	*check;
+
+	check = store_shared_check(server_store(c->server), id);
+	if (check == NULL || check->definition.ttl <= 0)
+		return 0;
+	return (uint64_t)(check->definition.ttl / NS_PER_MS);
+}

@@ -77,5 +77,6 @@ void *catalogd_forward(const char *method, struct schema *, const void *body,
     uint64_t timeout_ms, call_fn *, void *fn_arg, void *catalogd);
 bool catalogd_is_cut_off(void *catalogd);
 bool catalogd_is_shared(const char *id, bool of_check, void *catalogd);
+uint64_t catalogd_shared_ttl_ms(const char *id, void *catalogd);
 
 #endif

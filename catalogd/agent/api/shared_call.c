@@ -20,6 +20,7 @@
 #define REGISTER_MS	29000
 #define CALL_MS		15000	/* for other calls; it outlasts an election */
 #define OPTIONAL_MS	2000	/* for a call that the response can do without */
+#define HOLDS_PER_TTL	3	/* see must_fail() */
 #define RETRY_MS	250
 #define PAUSE_MS	1000	/* a timer this late shows a pause */
 #define POLL_MS		1000	/* while a read waits for another hash */
@@ -31,6 +32,7 @@ struct shared_call {
 	enum shared_way		 way;
 	struct shared_route	 route;
 	uint64_t		 end_ms;	/* no retry from then on */
+	uint64_t		 hold_end_ms;	/* see must_fail(); or 0 */
 	bool			 renews;	/* Shared.Renew may be enough */
 	bool			 uncertain;	/* an attempt may have worked */
 	char			*hash;		/* it waits for another one */
@@ -239,6 +241,8 @@ send_call(struct shared_call *c)
 	uint64_t			 now = now_ms(c), ms;
 
 	ms = c->end_ms > now ? c->end_ms - now : 1;
+	if (now < c->hold_end_ms)
+		c->base.until = c->hold_end_ms;
 	if (c->way == SHARED_WAY_READ)
 		c->base.call = ops->forward("Shared.List", &shared_query_schema,
 		    &c->route.read, c->route.read.allow_stale ? ms : OPTIONAL_MS,
@@ -250,14 +254,30 @@ send_call(struct shared_call *c)
 		    c, ops->arg);
 }
 
-/* The caller of a heartbeat must reach another server before its TTL ends. */
+/* Returns how long a server that is cut off holds this heartbeat. */
+static uint64_t
+hold_ms(const struct shared_call *c)
+{
+	const struct agent_api_ops	*ops = &c->base.api->ops;
+	uint64_t			 ms;
+
+	if (ops->shared_ttl_ms == NULL)
+		return 0;
+	ms = ops->shared_ttl_ms(c->route.write.id, ops->arg) / HOLDS_PER_TTL;
+	return ms < CALL_MS ? ms : CALL_MS;
+}
+
+/*
+ * The caller of a heartbeat must reach another server before its TTL ends.  But
+ * many callers do not retry, so the heartbeat first waits for a short cut to end.
+ */
 static bool
-must_fail(const struct shared_call *c)
+must_fail(const struct shared_call *c, uint64_t now)
 {
 	const struct agent_api_ops	*ops = &c->base.api->ops;
 
 	return c->method->id == METHOD_agent_update_check && c->local == NULL &&
-	    ops->is_cut_off(ops->arg);
+	    now >= c->hold_end_ms && ops->is_cut_off(ops->arg);
 }
 
 static bool
@@ -265,7 +285,7 @@ is_due(void *arg, uint64_t now)
 {
 	const struct shared_call	*c = arg;
 
-	return now >= c->base.until || must_fail(c);
+	return now >= c->base.until || must_fail(c, now);
 }
 
 static void
@@ -273,8 +293,13 @@ on_due(void *arg, uint64_t now)
 {
 	struct shared_call	*c = arg;
 
-	if (must_fail(c)) {
+	if (must_fail(c, now)) {
 		finish(c, CALL_FAILED, ERR_NO_LEADER, NULL, 0);
+		return;
+	}
+	/* The hold has ended during an attempt, which goes on. */
+	if (c->base.call != NULL || c->local != NULL) {
+		c->base.until = AGENT_NEVER;
 		return;
 	}
 	/* After a pause, first learn whether the caller is still there. */
@@ -356,6 +381,8 @@ shared_call_start(struct api_request *r, const struct method *m,
 	c->renews = m->id == METHOD_agent_update_check;
 	c->end_ms = r->now +
 	    (route.write.registration != NULL ? REGISTER_MS : CALL_MS);
+	if (c->renews)
+		c->hold_end_ms = r->now + hold_ms(c);
 	keep_request(c, r, body);
 	if (way == SHARED_WAY_UNSHARE) {
 		/* It must be applied even if its caller hangs up at once. */
@@ -363,7 +390,7 @@ shared_call_start(struct api_request *r, const struct method *m,
 		run_local_only(c);
 		if (r->wait != NULL)
 			c->starting = NULL;
-	} else if (must_fail(c)) {
+	} else if (must_fail(c, r->now)) {
 		c->starting = r;
 		finish(c, CALL_FAILED, ERR_NO_LEADER, NULL, 0);
 	} else
