@@ -14,6 +14,7 @@
 #include "common/base/util.h"
 #include "common/privsep/control.h"
 #include "discod/control.h"
+#include "discod/next_start.h"
 #include "discod/programs.h"
 #include "discod/provision/membership.h"
 #include "discod/renew.h"
@@ -257,6 +258,27 @@ examine(struct parent *p, int fd, const struct control_request *q,
 	return error;
 }
 
+/*
+ * A command that leaves the agent running must not hide that it could not start
+ * again.  Returns an error for a join that has changed nothing so far.
+ */
+static char *
+check_next_start(const struct parent *p, int fd,
+    const struct control_request *q)
+{
+	char *cause = next_start_error(p), *text;
+
+	if (cause == NULL)
+		return NULL;
+	xasprintf(&text, "the agent runs, but its next start would fail: %s",
+	    cause);
+	free(cause);
+	if (q->confirm)
+		return text;
+	reply_notice(fd, text);
+	return NULL;
+}
+
 struct confirmation {
 	struct provision		 provision;
 	const struct control_request	*request;
@@ -282,12 +304,14 @@ static void
 serve_while_up(struct parent *p, int fd, const struct control_request *q)
 {
 	char *error = NULL;
-	bool restart = p->cfg.need_restart.n > 0;
+	bool restart = p->cfg.need_restart.n > 0, confirms;
 
 	if (is_membership(q))
 		error = examine(p, fd, q, &restart);
-	if (error == NULL && restart && q->confirm &&
-	    membership_may_stay(&p->cfg, q)) {
+	confirms = restart && q->confirm && membership_may_stay(&p->cfg, q);
+	if (error == NULL && is_membership(q) && (confirms || !restart))
+		error = check_next_start(p, fd, q);
+	if (error == NULL && confirms) {
 		/* Without a reply, the command repeats its request. */
 		secure_run_in_worker(p, confirm_membership,
 		    &(struct confirmation){ programs_provision(p), q, fd });

@@ -213,6 +213,19 @@ failure_kind(const struct trial *t)
 	return CONDITION_START_WOULD_FAIL;
 }
 
+/* Returns why the start would fail, or NULL.  The caller clears next. */
+static char *
+load_next(struct trial *t, struct config *next)
+{
+	char text[CONDITION_EVIDENCE_MAX];
+
+	if (config_try((int)t->args.n, t->args.item, next, text,
+	    sizeof(text)) != CONFIG_BAD)
+		return start_error(&t->parent->cfg, next);
+	mask_secrets(&t->args, text);
+	return xstrdup(text);
+}
+
 /* Returns whether the start would succeed. */
 static bool
 try_start(struct trial *t)
@@ -220,14 +233,10 @@ try_start(struct trial *t)
 	const struct config	*running = &t->parent->cfg;
 	enum condition_kind	 failure = failure_kind(t);
 	struct config		 next;
-	char			 text[CONDITION_EVIDENCE_MAX], *error;
+	char			*error;
 	bool			 starts;
 
-	if (config_try((int)t->args.n, t->args.item, &next, text,
-	    sizeof(text)) == CONFIG_BAD) {
-		mask_secrets(&t->args, text);
-		error = xstrdup(text);
-	} else if ((error = start_error(running, &next)) == NULL)
+	if ((error = load_next(t, &next)) == NULL)
 		config_compare(running, &next, on_change, t);
 	starts = error == NULL;
 	if (!starts && t->new_options)
@@ -404,6 +413,22 @@ next_start_check(struct parent *p, bool on_request)
 	}
 	check_program();
 	check_unit();
+}
+
+char *
+next_start_error(const struct parent *p)
+{
+	struct trial	 t = { .parent = p };
+	struct config	 next;
+	char		*error;
+
+	if (p->next_start == NULL || !config_can_reread(&p->cfg))
+		return NULL;
+	build_args(&t);
+	error = load_next(&t, &next);
+	config_clear(&next);
+	strs_clear(&t.args);
+	return error;
 }
 
 void

@@ -17,6 +17,8 @@ void next_start_loaded(struct parent *, const char *error);
  * new changes only once a minute.
  */
 void next_start_check(struct parent *, bool on_request);
+/* Returns why a start would fail now, or NULL.  The caller frees it. */
+char *next_start_error(const struct parent *);
 void next_start_free(struct parent *);
 
 #endif

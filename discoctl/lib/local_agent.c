@@ -270,6 +270,7 @@ take_reply(struct local_agent *a, const struct control_reply *r,
 	switch (r->status) {
 	case CONTROL_STEP:
 		a->changed = true;
+		q->confirm = false;
 		print_step(text);
 		if (++*steps <= STEPS_MAX)
 			return OUTCOME_OPEN;

@@ -9,6 +9,7 @@
 
 #include "common/acl/template.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 #include "common/types/msg.h"
 #include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/member.h"
@@ -124,12 +125,38 @@ is_in_catalog(struct ctl *c, void *arg)
 		return false;
 	name = escape(n->name);
 	xasprintf(&path, "/v1/catalog/node/%s?consistent", name);
-	found = request(c, "GET", path, NULL, NULL, &node) == 0 &&
+	found = request_any(c, "GET", path, NULL, NULL, &node) == 0 &&
 	    strcmp(text_of(json_get(node.json, "Node"), "ID"), n->id) == 0;
+	n->token_unknown = node.status == 403 && err_is_acl_not_found(node.body);
 	answer_free(&node);
 	free(path);
 	free(name);
 	return found;
+}
+
+static bool
+is_in_catalog_or_refused(struct ctl *c, void *arg)
+{
+	const struct own_node *n = arg;
+
+	return is_in_catalog(c, arg) || n->token_unknown;
+}
+
+/*
+ * A token that was just issued may not have reached every server.  If the agent
+ * has kept its token, waiting cannot help.
+ */
+static bool
+wait_for_catalog(struct local_agent *a, struct own_node *n)
+{
+	if (!local_agent_wait(a, "this node is in the catalog",
+	    a->changed ? is_in_catalog : is_in_catalog_or_refused, n))
+		return false;
+	return !n->token_unknown || local_agent_fail(a, "the servers do not "
+	    "recognize this agent's token; to replace it, remove any "
+	    "acl.tokens.agent from the configuration, and join with a ticket "
+	    "from \"discoctl ticket%s -node=%s\"", n->server ? " -server" : "",
+	    n->name);
 }
 
 static bool
@@ -155,9 +182,8 @@ member_become(struct local_agent *a, struct control_request *q,
     struct own_node *n)
 {
 	q->knows_server = knows_server(a);
-	return local_agent_request(a, q) &&
-	    local_agent_wait(a, "this node is in the catalog", is_in_catalog,
-	    n) && (!n->voter || q->action == CONTROL_CREATE ||
+	return local_agent_request(a, q) && wait_for_catalog(a, n) &&
+	    (!n->voter || q->action == CONTROL_CREATE ||
 	    local_agent_wait(a, "this server is a voter", is_voter, n));
 }
 

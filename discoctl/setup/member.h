@@ -12,6 +12,7 @@
 struct own_node {
 	char	*name, *id, *datacenter;
 	bool	 server, voter;
+	bool	 token_unknown;	/* to the servers, at the last request */
 };
 
 /* Adds the host name to the request, and the node's name unless it is NULL. */
