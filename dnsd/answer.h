@@ -8,6 +8,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/codec/dns_packet.h"
+#include "common/model/cidr.h"
 #include "common/types/conf.h"
 #include "dnsd/question.h"
 #include "dnsd/view.h"
@@ -24,15 +25,19 @@ struct answer_conf {
 	bool		 recursion, service_txt, nearest_first;
 	bool		 alt_targets;		/* CONSUL_TARGET_DOMAIN */
 	char		*node;			/* this agent's name */
+	struct prefix	 own_v4, own_v6;	/* its addresses; len 0: none */
 	struct dns_ttl_vec service_ttl;
+	struct strs	 spread;
 };
 /* 0, or -1 when a domain is no name.  The strings are copied. */
 int answer_conf_set(struct answer_conf *, const struct conf_agent *,
     const struct conf_dns *);
 void answer_conf_clear(struct answer_conf *);
-/* The TTL of that view under its (folded) name: a prepared query's own, for
- * services by exact name, else longest "prefix*", else "*". */
-uint32_t answer_ttl(const struct answer_conf *, const struct view *,
+/*
+ * Sets `ttl` and `spread` of the view that has this (folded) name.  The TTL is a
+ * prepared query's own, or else that of the service's longest match.
+ */
+void answer_conf_apply(const struct answer_conf *, struct view *,
     const char *name);
 
 enum found {

@@ -1,6 +1,7 @@
 /*
  * What the configuration says about answers: see answer.h.
  */
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +29,21 @@ zone_name(const struct dns_zone *z, const char *word, uint8_t *out)
 	memcpy(out + 1, word, w);
 	memcpy(out + 1 + w, z->domain, z->domain_len);
 	return 1 + w + z->domain_len;
+}
+
+/* Takes the advertised address of that length, or else the tagged one. */
+static void
+set_own(struct prefix *own, const struct conf_agent *a, size_t len,
+    const char *tag)
+{
+	const char	*text[] = { a->advertise_addr,
+			    strmap_get(&a->tagged_addresses, tag) };
+
+	for (size_t i = 0; i < NELEM(text); i++)
+		if (prefix_parse(str_or(text[i], ""), own) == 0 &&
+		    own->len == len)
+			return;
+	own->len = 0;
 }
 
 int
@@ -58,6 +74,9 @@ answer_conf_set(struct answer_conf *c, const struct conf_agent *a,
 	c->zone.srv_queries = consul_version_has(a->version,
 	    CONSUL_SRV_QUERIES);
 	str_set(&c->node, a->node_name);
+	set_own(&c->own_v4, a, sizeof(struct in_addr), "lan_ipv4");
+	set_own(&c->own_v6, a, sizeof(struct in6_addr), "lan_ipv6");
+	strs_copy(&c->spread, &d->spread);
 	c->compress = !d->disable_compression;
 	c->recursion = d->recursors.n > 0;
 	for (i = 0; i < d->service_ttl.n; i++)
@@ -74,53 +93,70 @@ answer_conf_clear(struct answer_conf *c)
 	for (i = 0; i < c->service_ttl.n; i++)
 		schema_clear(&dns_ttl_schema, &c->service_ttl.item[i]);
 	free(c->service_ttl.item);
+	strs_clear(&c->spread);
 	free(c->node);
 	memset(c, 0, sizeof(*c));
 }
 
-static uint32_t
-service_ttl(const struct answer_conf *c, const char *name, size_t len)
+/*
+ * Returns how well a name or "prefix*" matches the service: 0 for not at all,
+ * more for a longer prefix, and the most for the name itself.
+ */
+static size_t
+match_rank(const char *pattern, const char *service)
 {
-	const char	*p;
-	size_t		 i, n, best = 0;
-	uint32_t	 ttl = 0;
+	/* In "web dc2" the datacenter follows the space. */
+	size_t	len = strcspn(service, " "), n = strlen(pattern);
 
-	for (i = 0; i < c->service_ttl.n; i++) {
-		p = str_or(c->service_ttl.item[i].name, "");
-		n = strlen(p);
-		if (n == len && strncasecmp(p, name, n) == 0)
-			return seconds(c->service_ttl.item[i].ttl);
-		if (n > best && p[n - 1] == '*' && n - 1 <= len &&
-		    strncasecmp(p, name, n - 1) == 0) {
-			best = n;
-			ttl = seconds(c->service_ttl.item[i].ttl);
-		}
-	}
-	return ttl;
+	if (n == len && strncasecmp(pattern, service, n) == 0)
+		return SIZE_MAX;
+	return n > 0 && pattern[n - 1] == '*' && n - 1 <= len &&
+	    strncasecmp(pattern, service, n - 1) == 0 ? n : 0;
 }
 
-uint32_t
-answer_ttl(const struct answer_conf *c, const struct view *v,
+static void
+apply_to_service(const struct answer_conf *c, struct view *v,
+    const char *service)
+{
+	size_t	i, rank, best = 0;
+
+	for (i = 0; i < c->service_ttl.n; i++) {
+		rank = match_rank(str_or(c->service_ttl.item[i].name, ""),
+		    service);
+		if (rank > best) {
+			best = rank;
+			v->ttl = seconds(c->service_ttl.item[i].ttl);
+		}
+	}
+	for (i = 0; i < c->spread.n; i++)
+		if (match_rank(str_or(c->spread.item[i], ""), service) > 0)
+			v->spread = true;
+}
+
+void
+answer_conf_apply(const struct answer_conf *c, struct view *v,
     const char *name)
 {
+	v->ttl = 0;
+	v->spread = false;
 	switch (v->kind) {
 	case VIEW_NODE:
 	case VIEW_VIRTUAL:
-		return c->node_ttl;
+		v->ttl = c->node_ttl;
+		break;
 	case VIEW_REVERSE:
 	case VIEW_COORDS:
 	case VIEW_OUTSIDE:
-		return 0;
+		break;
 	case VIEW_SERVICE:
 	case VIEW_CONNECT:
 	case VIEW_INGRESS:
+		apply_to_service(c, v, name);
 		break;
 	case VIEW_QUERY:
+		apply_to_service(c, v, str_or(v->service, ""));
 		if (v->own_ttl_ns >= 0)
-			return seconds(v->own_ttl_ns);
-		name = str_or(v->service, "");
+			v->ttl = seconds(v->own_ttl_ns);
 		break;
 	}
-	/* In "web dc2" the datacenter follows the space. */
-	return service_ttl(c, name, strcspn(name, " "));
 }

@@ -237,29 +237,40 @@ candidates(struct answering *a, const struct view *v,
 }
 
 /*
- * Returns the node that asks, or NULL.  As in Consul, the address in an EDNS
- * client subnet replaces that of the sender, whatever its prefix length is.
+ * Finds the client's address, and returns false if it has none.  With use_subnet,
+ * an EDNS client subnet replaces the sender whatever its prefix length is, as in
+ * Consul.
  */
+static bool
+client_address(const struct answering *a, bool use_subnet, struct prefix *out)
+{
+	uint8_t		subnet[16] = { 0 };
+	uint16_t	family;
+
+	if (use_subnet && a->q.ecs != NULL) {
+		family = dns_get16(a->q.ecs);
+		if (family != ECS_IPV4 && family != ECS_IPV6)
+			return false;
+		memcpy(subnet, a->q.ecs + ECS_FIXED, a->q.ecs_len - ECS_FIXED);
+		prefix_from_ip(out, subnet, family == ECS_IPV4 ? 4 : 16);
+		return true;
+	}
+	if (a->env->client == NULL)
+		return false;
+	prefix_from_ip(out, a->env->client, a->env->client_len);
+	return true;
+}
+
+/* Returns the node that asks, or NULL. */
 static const char *
 client_node(const struct answering *a, const struct topology *map)
 {
-	const uint8_t	*ip = a->env->client;
-	uint8_t		 subnet[16] = { 0 };
-	size_t		 len = a->env->client_len;
-	uint16_t	 family;
+	struct prefix	from;
 
-	if (a->q.ecs != NULL) {
-		family = dns_get16(a->q.ecs);
-		if (family != ECS_IPV4 && family != ECS_IPV6)
-			return NULL;
-		memcpy(subnet, a->q.ecs + ECS_FIXED, a->q.ecs_len - ECS_FIXED);
-		ip = subnet;
-		len = family == ECS_IPV4 ? 4 : 16;
-	}
-	if (ip == NULL)
+	if (!client_address(a, true, &from))
 		return NULL;
-	return ip_is_loopback(ip, len) ? a->conf->node :
-	    topology_at(map, ip, len);
+	return ip_is_loopback(from.ip, from.len) ? a->conf->node :
+	    topology_at(map, from.ip, from.len);
 }
 
 static int
@@ -405,16 +416,52 @@ mark_cut(struct answering *a)
 	a->flags |= DNS_TC;
 }
 
-/* Addresses of m candidates, under that owner. */
+/*
+ * Finds the address from which the client will connect to the addresses of that
+ * type.  Returns false if it is not known.
+ */
+static bool
+caller_address(const struct answering *a, uint16_t qtype, struct prefix *out)
+{
+	if ((qtype != DNS_T_A && qtype != DNS_T_AAAA) ||
+	    !client_address(a, a->sorted, out))
+		return false;
+	if (ip_is_loopback(out->ip, out->len))
+		*out = qtype == DNS_T_A ? a->conf->own_v4 : a->conf->own_v6;
+	return out->len == (qtype == DNS_T_A ? 4 : 16);
+}
+
+static unsigned
+common_bits(const struct prefix *caller, const struct inst *i)
+{
+	return ip_common_bits(caller->ip, caller->len == 4 ? i->v4 : i->v6,
+	    caller->len);
+}
+
+/*
+ * Writes the addresses of m candidates, under that owner.
+ *
+ * glibc moves the address that shares the most leading bits with the caller's to
+ * the front (RFC 3484, rule 9).  For a service in dns_config.spread, an address
+ * that shares more than the first one is therefore omitted.
+ */
 void
 put_addresses(struct answering *a, const struct view *v,
     const struct owner *o, uint16_t qtype, size_t m, size_t max)
 {
 	const struct inst	*i;
+	struct prefix		 caller;
 	size_t			 k, n = 0;
+	unsigned		 first_bits = 0;
+	bool			 spread;
 
+	spread = v->spread && caller_address(a, qtype, &caller);
 	for (k = 0; k < m; k++) {
 		i = draw(a, v, k, m);
+		if (spread && k == 0)
+			first_bits = common_bits(&caller, i);
+		else if (spread && common_bits(&caller, i) > first_bits)
+			continue;
 		if (mark_seen(a, i->addr_id))
 			continue;
 		if (n == max) {

@@ -247,12 +247,12 @@ conf_item(struct child *c, enum conf_kind kind, struct rbuf *r, void *arg)
 }
 
 static void
-set_ttl(enum view_kind kind, const char *name, struct view *v, void *arg)
+conf_view(enum view_kind kind, const char *name, struct view *v, void *arg)
 {
 	struct dnsd	*d = arg;
 
 	(void)kind;
-	v->ttl = answer_ttl(&d->conf, v, name);
+	answer_conf_apply(&d->conf, v, name);
 }
 
 static void
@@ -322,7 +322,7 @@ conf_done(struct child *c, bool first, void *arg)
 		dnsd_reset_zone(d);
 	d->conf_changed = false;
 	if (!first)
-		names_each(serve_names(d->serve), set_ttl, d);
+		names_each(serve_names(d->serve), conf_view, d);
 	conf_keep(d, first);
 	names_node(serve_names(d->serve), str_or(d->agent.node_name, ""));
 }

@@ -234,7 +234,7 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	v->absent = !mv->exists;
 	limit_peak_note(&d->instances, mv->entries.n, ev_now(d->ev));
 	d->instances.exceeded += mv->entries.n > VIEW_MAX;
-	v->ttl = answer_ttl(&d->conf, v, str_or(mv->name, ""));
+	answer_conf_apply(&d->conf, v, str_or(mv->name, ""));
 	note_nodes(d, mv);
 	return v;
 }

@@ -54,6 +54,7 @@ struct view {
 	int64_t		 own_ttl_ns;	/* a prepared query's; -1: none */
 	char		*service;	/* a prepared query's, for its TTL */
 	bool		 ordered;	/* the first ones are to be used first */
+	bool		 spread;	/* dns_config.spread lists it */
 	bool		 near_client;	/* a prepared query's Near is "_ip" */
 	bool		 remote;	/* it is of another datacenter */
 	bool		 absent;	/* names_follow_absence() */

@@ -125,3 +125,22 @@ ip_is_loopback(const uint8_t *ip, size_t len)
 	unmap(&ip, &len);
 	return len == 4 ? ip[0] == 127 : memcmp(ip, one, sizeof(one)) == 0;
 }
+
+void
+prefix_from_ip(struct prefix *n, const uint8_t *ip, size_t len)
+{
+	unmap(&ip, &len);
+	memcpy(n->ip, ip, len);
+	n->len = (uint8_t)len;
+	n->bits = n->len * 8u;
+}
+
+unsigned
+ip_common_bits(const uint8_t *a, const uint8_t *b, size_t len)
+{
+	for (unsigned i = 0; i < len; i++)
+		if (a[i] != b[i])
+			return 8 * i + (unsigned)__builtin_clz(
+			    (unsigned)(a[i] ^ b[i]) << 24);
+	return 8 * (unsigned)len;
+}

@@ -34,5 +34,9 @@ bool nets_have(const struct nets *, const uint8_t *ip, size_t len);
 bool nets_have_addr(const struct nets *, const struct sockaddr_storage *);
 /* 127.0.0.0/8, ::1 */
 bool ip_is_loopback(const uint8_t *ip, size_t len);
+/* Makes an address with all its bits.  IPv4 within IPv6 becomes IPv4. */
+void prefix_from_ip(struct prefix *, const uint8_t *ip, size_t len);
+/* Returns the number of leading bits that two addresses of len bytes share. */
+unsigned ip_common_bits(const uint8_t *, const uint8_t *, size_t len);
 
 #endif

@@ -295,6 +295,7 @@ SCHEMA_DECLARE(dns_ttl, DUR_PAIR_)
 	F(T, BOOL, , node_meta_txt, "node_meta_txt", 0, NULL)		\
 	F(T, BOOL, , service_txt, "service_txt", 0, NULL)		\
 	F(T, BOOL, , nearest_first, "nearest_first", 0, NULL)		\
+	F(T, STRS, , spread, "spread", 0, NULL)				\
 	F(T, BOOL, , disable_compression, "disable_compression", 0, NULL) \
 	F(T, UINT, , soa_refresh, "soa_refresh", 0, NULL)		\
 	F(T, UINT, , soa_retry, "soa_retry", 0, NULL)			\

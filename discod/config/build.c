@@ -492,6 +492,7 @@ build_dns(const struct build *b)
 	d->node_meta_txt = v_bool(v, KEY_DNS_META_TXT);
 	d->service_txt = v_bool(v, KEY_DNS_SERVICE_TXT);
 	d->nearest_first = v_bool(v, KEY_DNS_NEAREST);
+	strs_copy(&d->spread, &v->v[KEY_DNS_SPREAD].list);
 	d->disable_compression = v_bool(v, KEY_DNS_NO_COMPRESS);
 	strs_copy(&d->recursion_acl, &v->v[KEY_DNS_ACL].list);
 	d->recursion = v_bool(v, KEY_DNS_RECURSION);

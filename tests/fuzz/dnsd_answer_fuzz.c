@@ -52,6 +52,8 @@ configure(struct world *w)
 	d.a_record_limit = w->options & O_LIMIT ? 2 : 0;
 	d.only_passing = w->options & O_PASSING;
 	d.service_txt = d.nearest_first = w->options & O_TRUNCATE;
+	if (w->options & O_PLAIN)
+		strs_add(&d.spread, "*");
 	if (w->options & O_RECURSE)
 		strs_add(&d.recursors, "10.0.0.53");
 	if (answer_conf_set(&w->conf, &a, &d) == -1)
@@ -96,6 +98,7 @@ make_views(struct world *w, const uint8_t *p, size_t n)
 			e->weight += (int64_t)(w->options & O_PASSING ? i : 0);
 		}
 		w->view[k] = view_new(&m, &w->conf.zone);
+		answer_conf_apply(&w->conf, w->view[k], "web");
 		schema_clear(&msg_view_schema, &m);
 	}
 }

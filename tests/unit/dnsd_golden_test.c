@@ -262,7 +262,7 @@ find(enum view_kind kind, const char *name, size_t len, const struct view **v,
 	views[i].kind = kind;
 	views[i].name = xstrdup(name);
 	views[i].v = view_new(&m, &c->zone);
-	views[i].v->ttl = answer_ttl(c, views[i].v, name);
+	answer_conf_apply(c, views[i].v, name);
 	nviews++;
 	schema_clear(&msg_view_schema, &m);
  found:

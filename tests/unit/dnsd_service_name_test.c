@@ -125,9 +125,12 @@ make_view(enum view_kind kind, const char *name)
 		if (kind == VIEW_COORDS || (!is_hidden(name) &&
 		    strcmp(w.inst[i].service, name) == 0))
 			add_entry(&m, i);
+	if (kind == VIEW_QUERY)
+		str_set(&m.service, name);
 	if (m.entries.n > 0 || names_absence_wanted(w.ns, kind, name)) {
 		v = view_new(&m, &w.conf.zone);
 		v->absent = m.entries.n == 0;
+		answer_conf_apply(&w.conf, v, name);
 	}
 	schema_clear(&msg_view_schema, &m);
 	return v;
@@ -784,6 +787,91 @@ START_TEST(missing_coordinates_fail_no_query)
 }
 END_TEST
 
+/* ---- dns_config.spread ---- */
+
+/* Instances 10 and 11 are the most like n8, but instance 7 is the nearest. */
+static void
+start_spread(void)
+{
+	strs_add(&w.conf.spread, "web");
+	start_with_many();
+	w.inst[8].service[0] = w.inst[9].service[0] = 'x';
+}
+
+START_TEST(spread_keeps_the_nearest_instance_first)
+{
+	start_spread();
+	w.client = "10.0.0.8";
+	ck_assert_int_eq(query("web.query.consul", DNS_T_A), DNS_NOERROR);
+	ck_assert_str_eq(addresses(), "76543210");
+	w.conf.nearest_first = true;
+	ck_assert_int_eq(query("web.service.consul", DNS_T_A), DNS_NOERROR);
+	ck_assert_str_eq(addresses(), "76543210");
+}
+END_TEST
+
+START_TEST(spread_uses_a_client_subnet_only_if_the_sort_does)
+{
+	start_spread();
+	w.client = "10.0.0.0";
+	w.subnet = "10.0.0.8";
+	ck_assert_int_eq(query("web.query.consul", DNS_T_A), DNS_NOERROR);
+	ck_assert_str_eq(addresses(), "76543210");
+	for (int i = 0; i < 100; i++) {
+		ck_assert_int_eq(query("web.service.consul", DNS_T_A), 0);
+		ck_assert_ptr_null(strchr(addresses() + 1, '0'));
+		ck_assert_ptr_nonnull(strchr(addresses(), 'b'));
+	}
+}
+END_TEST
+
+START_TEST(spread_leaves_srv_and_any_answers_whole)
+{
+	start_spread();
+	w.client = "10.0.0.0";
+	for (int i = 0; i < 100; i++) {
+		ck_assert_uint_eq(resolve_as("web", DNS_T_SRV), 0xcff);
+		ck_assert_uint_eq(resolve_as("web", DNS_T_ANY), 0xcff);
+	}
+}
+END_TEST
+
+START_TEST(spread_matches_names_as_service_ttl_does)
+{
+	static const struct {
+		const char	*pattern, *name;
+		enum view_kind	 kind;
+		bool		 matches;
+	} rows[] = {
+		{ "web", "web", VIEW_SERVICE, true },
+		{ "WEB", "web dc2", VIEW_SERVICE, true },
+		{ "web", "web", VIEW_CONNECT, true },
+		{ "web*", "web", VIEW_INGRESS, true },
+		{ "w*", "web", VIEW_SERVICE, true },
+		{ "*", "web", VIEW_SERVICE, true },
+		{ "web", "web2", VIEW_SERVICE, false },
+		{ "web2*", "web", VIEW_SERVICE, false },
+		{ "w*b", "web", VIEW_SERVICE, false },
+		{ "web *", "web dc2", VIEW_SERVICE, false },
+		{ "", "web", VIEW_SERVICE, false },
+		{ "*", "web", VIEW_NODE, false }
+	};
+	struct view	 v = { 0 };
+	struct dns_ttl	*ttl = VEC_ADD(&w.conf.service_ttl);
+
+	ttl->ttl = 1000000000;
+	strs_add(&w.conf.spread, "");
+	for (size_t i = 0; i < NELEM(rows); i++) {
+		str_set(&ttl->name, rows[i].pattern);
+		str_set(&w.conf.spread.item[0], rows[i].pattern);
+		v.kind = rows[i].kind;
+		answer_conf_apply(&w.conf, &v, rows[i].name);
+		ck_assert_msg(v.spread == rows[i].matches &&
+		    v.ttl == rows[i].matches, "row %zu", i);
+	}
+}
+END_TEST
+
 int
 main(void)
 {
@@ -805,5 +893,9 @@ main(void)
 	tcase_add_test(c,
 	    a_client_subnet_replaces_the_sender_and_limits_the_scope);
 	tcase_add_test(c, missing_coordinates_fail_no_query);
+	tcase_add_test(c, spread_keeps_the_nearest_instance_first);
+	tcase_add_test(c, spread_uses_a_client_subnet_only_if_the_sort_does);
+	tcase_add_test(c, spread_leaves_srv_and_any_answers_whole);
+	tcase_add_test(c, spread_matches_names_as_service_ttl_does);
 	return unit_case_run("dnsd_service_name", c);
 }
