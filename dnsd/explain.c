@@ -115,6 +115,15 @@ kind_name(enum question_kind kind)
 	return str_or(names[kind], DNS_KIND_OTHER);
 }
 
+static const char *
+order_name(const struct answer_conf *c, const struct view *v)
+{
+	if (v->spread)
+		return DNS_ORDER_SPREAD;
+	return c->nearest_first && !v->remote ? DNS_ORDER_NEAREST :
+	    DNS_ORDER_RANDOM;
+}
+
 static void
 put_service(struct search *s, struct question *q, struct dns_verdict *v)
 {
@@ -126,6 +135,8 @@ put_service(struct search *s, struct question *q, struct dns_verdict *v)
 		v->port = as_spelled(s->text, (const char *)q->port + 1,
 		    q->port[0]);
 	(void)service_choose(q, presence, s, &v->problem);
+	if (s->view != NULL)
+		str_set(&v->order, order_name(s->x->conf, s->view));
 	tag_list_split(&tags, q, s->view);
 	for (i = 0; i < tags.n; i++) {
 		tag = as_spelled(s->text, tags.tag[i].text, tags.tag[i].len);

@@ -31,6 +31,11 @@ SCHEMA_DECLARE(dns_name_request, DNS_NAME_REQUEST)
 #define DNS_RESULT_FAILED	"failed"	/* SERVFAIL */
 #define DNS_RESULT_DENIED	"denied"	/* the caller may not know */
 
+/* How the addresses of a registered service are listed. */
+#define DNS_ORDER_RANDOM	"random"
+#define DNS_ORDER_NEAREST	"nearest"	/* dns_config.nearest_first */
+#define DNS_ORDER_SPREAD	"spread"	/* dns_config.spread */
+
 /* A service that a name could stand for, and the labels to the left of it. */
 #define DNS_READING(F, T)						\
 	F(T, STR, , service, "Service", 0, NULL)			\
@@ -46,6 +51,7 @@ SCHEMA_DECLARE(dns_reading, DNS_READING)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL) /* "": ours */	\
 	F(T, STR, , result, "Result", 0, NULL)				\
 	F(T, STR, , problem, "Problem", 0, NULL)			\
+	F(T, STR, , order, "Order", S_OMIT, NULL)			\
 	F(T, LIST, dns_reading, tried, "Tried", S_OPT|S_NOJSON, NULL)
 SCHEMA_DECLARE(dns_verdict, DNS_VERDICT)
 

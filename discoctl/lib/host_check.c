@@ -145,17 +145,32 @@ agent_lacks(const char *server, const char *name, const char *ip,
 	    code == ns_r_nxdomain || code == WHY_DNS_EMPTY);
 }
 
+/* A name with a final dot matches no line of /etc/hosts.  The caller frees it. */
+static char *
+without_final_dot(const char *name)
+{
+	size_t	len = strlen(name);
+
+	return xmemdup_str(name, len - (len > 0 && name[len - 1] == '.'));
+}
+
+void
+host_lookup(const char *name, struct strs *out)
+{
+	char	*plain = without_final_dot(name);
+
+	(void)resolve(plain, AF_UNSPEC, out);
+	free(plain);
+}
+
 char *
 host_address_fault(const struct json *self, const char *name,
     struct strs *known)
 {
 	const char	*server = dns_query_address(self);
 	struct strs	 found = { 0 };
-	char		*plain = xstrdup(name), *dot, *fault = NULL;
+	char		*plain = without_final_dot(name), *fault = NULL;
 
-	/* A name with a final dot matches no line of /etc/hosts. */
-	if ((dot = strrchr(plain, '.')) != NULL && dot[1] == '\0')
-		*dot = '\0';
 	if (server != NULL)
 		(void)resolve(plain, AF_UNSPEC, &found);
 	for (size_t i = 0; fault == NULL && i < found.n; i++)

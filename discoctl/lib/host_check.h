@@ -35,6 +35,8 @@ bool host_resolver_is_local(void);
  * the host's resolver finds no address.  Otherwise it returns NULL.
  */
 char *host_lookup_fault(const struct json *self, const char *name);
+/* Adds the addresses that a program gets for the name, in its order. */
+void host_lookup(const char *name, struct strs *out);
 /*
  * Returns sentences, which the caller frees, if the host's resolver gives an
  * address that is neither in `known` nor in the agent's answers.  Otherwise it

@@ -22,6 +22,7 @@
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
+#include "discoctl/why/preference.h"
 #include "discoctl/why/traces.h"
 #include "discoctl/why/virtual.h"
 
@@ -499,6 +500,18 @@ compare_addresses(const struct asking *a, struct why *w)
 	free(name);
 }
 
+/* An agent that reports no order lacks the key that the hint names. */
+static void
+try_choice(const struct asking *a, struct why *w)
+{
+	char *name = full_name(a);
+
+	if (name != NULL && strcmp(text_of(a->ans[VERDICT].json, "Order"),
+	    DNS_ORDER_RANDOM) == 0)
+		why_hint_preference(w, a->name.name, name);
+	free(name);
+}
+
 static void
 try_dns(const struct asking *a, struct why *w)
 {
@@ -514,8 +527,10 @@ try_dns(const struct asking *a, struct why *w)
 		strs_add(&w->hints, "Programs on this host must query the "
 		    "agent directly, because the host's resolver does not use "
 		    "disco; see docs/guides/dns.md.");
-	else
+	else {
 		try_lookup(a, w);
+		try_choice(a, w);
+	}
 	compare_addresses(a, w);
 	free(fault);
 }

@@ -73,6 +73,7 @@ deny(struct dns_verdict *v)
 {
 	str_set(&v->result, DNS_RESULT_DENIED);
 	str_set(&v->problem, NULL);
+	str_set(&v->order, NULL);
 }
 
 static bool

@@ -1,0 +1,161 @@
+/*
+ * A model of how getaddrinfo() in glibc sorts addresses of one family and scope
+ * (RFC 3484, rule 9).  See preference.h.
+ */
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/model/cidr.h"
+#include "common/sockaddr/sockaddr.h"
+#include "discoctl/lib/host_check.h"
+#include "discoctl/why/judge.h"
+#include "discoctl/why/preference.h"
+
+#define ANY_PORT	9	/* for connect(); nothing is sent */
+
+/*
+ * Lists the addresses of the included instances.  Returns false if one is a
+ * name, or if they differ in family or scope, where the key does not help.
+ */
+static bool
+list_addresses(const struct why *w, struct strs *out)
+{
+	struct sockaddr_storage	 ss;
+	char			 ip[ADDR_TEXT_MAX], *host;
+	sa_family_t		 family = AF_UNSPEC;
+	bool			 alike = true;
+
+	for (size_t i = 0; alike && i < w->n; i++) {
+		if (!w->item[i].answered)
+			continue;
+		host = xstrdup(w->item[i].address);
+		*strrchr(host, ':') = '\0';
+		alike = addr_parse(host, 0, &ss) == 0 &&
+		    !addr_names_loopback(host) &&
+		    (family == AF_UNSPEC || family == ss.ss_family);
+		if (alike) {
+			family = ss.ss_family;
+			strs_add(out, addr_ip(&ss, ip, sizeof(ip)));
+		}
+		free(host);
+	}
+	return alike;
+}
+
+/* Limits on the records, /etc/hosts or another family can leave no choice. */
+static bool
+programs_choose_among(const char *dns_name, const struct strs *addresses)
+{
+	struct strs	found = { 0 };
+	bool		choose;
+
+	host_lookup(dns_name, &found);
+	choose = found.n > 1 && strs_has(addresses, found.item[0]) &&
+	    strs_has(addresses, found.item[1]);
+	strs_clear(&found);
+	return choose;
+}
+
+/* Returns false if this host has no route to the address. */
+static bool
+source_for(const struct sockaddr_storage *to, struct sockaddr_storage *from)
+{
+	socklen_t	len = sizeof(*from);
+	int		fd;
+	bool		found;
+
+	if ((fd = socket(to->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+		return false;
+	found = connect(fd, (const struct sockaddr *)to, addr_len(to)) == 0 &&
+	    getsockname(fd, (struct sockaddr *)from, &len) == 0;
+	close(fd);
+	return found;
+}
+
+/* glibc reads the masks only on a host with an IPv6 address other than ::1. */
+static unsigned
+subnet_bits(const struct iface_vec *ifaces, const struct sockaddr_storage *v4)
+{
+	const struct iface	*f;
+	char			 ip[ADDR_TEXT_MAX];
+	unsigned		 bits = 32;
+	bool			 has_ipv6 = false;
+
+	(void)addr_ip(v4, ip, sizeof(ip));
+	for (size_t i = 0; i < ifaces->n; i++) {
+		f = &ifaces->item[i];
+		if (strcmp(f->ip, ip) == 0)
+			bits = f->bits;
+		if (strchr(f->ip, ':') != NULL && strcmp(f->ip, "::1") != 0)
+			has_ipv6 = true;
+	}
+	return has_ipv6 ? bits : 32;
+}
+
+/* Returns a higher number for an address that comes earlier. */
+static int
+rank_of(const struct iface_vec *ifaces, const char *address)
+{
+	struct sockaddr_storage	to, from;
+	uint8_t			a[16], b[16];
+	size_t			len;
+	unsigned		bits;
+
+	if (addr_parse(address, ANY_PORT, &to) == -1 || !source_for(&to, &from))
+		return -1;
+	len = addr_to_bytes(&to, a);
+	(void)addr_to_bytes(&from, b);
+	bits = ip_common_bits(a, b, len);
+	if (to.ss_family == AF_INET && bits < subnet_bits(ifaces, &from))
+		return 0;
+	return (int)bits;
+}
+
+/*
+ * Returns the address that outranks all others, or NULL.  Being the only one
+ * with a route does not count.
+ */
+static const char *
+preferred(const struct strs *addresses)
+{
+	struct iface_vec	 ifaces = { 0 };
+	const char		*best = NULL;
+	int			 rank, best_rank = -1, second_rank = -1;
+
+	ifaces_read(&ifaces);
+	for (size_t i = 0; i < addresses->n; i++) {
+		if (best != NULL && strcmp(addresses->item[i], best) == 0)
+			continue;
+		rank = rank_of(&ifaces, addresses->item[i]);
+		if (rank > best_rank) {
+			second_rank = best_rank;
+			best_rank = rank;
+			best = addresses->item[i];
+		} else if (rank > second_rank)
+			second_rank = rank;
+	}
+	ifaces_clear(&ifaces);
+	return second_rank >= 0 && best_rank > second_rank ? best : NULL;
+}
+
+void
+why_hint_preference(struct why *w, const char *service, const char *dns_name)
+{
+	struct strs	 addresses = { 0 };
+	const char	*best;
+
+	if (list_addresses(w, &addresses) &&
+	    (best = preferred(&addresses)) != NULL &&
+	    programs_choose_among(dns_name, &addresses)) {
+		why_hint(w, "Programs on this host that use glibc always "
+		    "prefer %s, whatever the weights are.", best);
+		why_hint(w, "To spread their load, add \"%s\" to "
+		    "dns_config.spread; see docs/guides/load-balancing.md.",
+		    service);
+	}
+	strs_clear(&addresses);
+}

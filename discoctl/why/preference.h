@@ -1,0 +1,17 @@
+/*
+ * The hint about an instance that glibc always chooses on this host.
+ */
+#ifndef DISCOCTL_WHY_PREFERENCE_H
+#define DISCOCTL_WHY_PREFERENCE_H
+
+#include "discoctl/why/diagnose.h"
+
+/*
+ * Adds a hint that names dns_config.spread, if glibc sorts the address of one
+ * included instance before all others.  It looks up dns_name once through the
+ * host's resolver.
+ */
+void why_hint_preference(struct why *, const char *service,
+    const char *dns_name);
+
+#endif

@@ -1,0 +1,152 @@
+"""The properties of tests/net/dns-spread.
+
+usage: dns_spread.py PROPERTY SEED
+
+The agent is at 10.0.0.2 and fd00::2, and spreads the services named spread-*.
+"""
+import collections
+import ipaddress
+import json
+import math
+import os
+import random
+import socket
+import struct
+import subprocess
+import sys
+import time
+import urllib.request
+
+from told import DEADLINE_S, told
+
+AGENT = {4: ipaddress.ip_address("10.0.0.2"), 6: ipaddress.ip_address("fd00::2")}
+LOOKUPS = 1500
+SURPRISE = 25  # A correct share fails with a probability below 2 * exp(-SURPRISE).
+PROPERTY = sys.argv[1]
+rng = random.Random(PROPERTY + sys.argv[2])
+
+
+def ip(*words):
+    subprocess.run(["ip", *words], check=True)
+
+
+def near(address, bits):
+    """Returns an address that may differ in that many bits, and is no broadcast address."""
+    while True:
+        other = type(address)(int(address) ^ rng.getrandbits(bits))
+        if int(other) % 16 not in (0, 15):
+            return other
+
+
+def draw_service(caller):
+    """Returns instances as pairs of address and weight.  Two may share an address."""
+    bits = rng.choice([3, 5, 8, 12] if caller.version == 4 else [3, 8, 40, 72])
+    weights = rng.choice([[1], [1, 2, 3], [10, 45], [0, 1, 256, 1000]])
+    instances = [(near(caller, bits), rng.choice(weights)) for _ in range(rng.randint(2, 9))]
+    return [(near(caller, bits), max(weights))] + instances[1:]
+
+
+def register(name, instances):
+    agent = AGENT[instances[0][0].version]
+    host = f"[{agent}]" if agent.version == 6 else agent
+    for n, (address, weight) in enumerate(instances):
+        # A weight of 0 is possible only in the warning state.
+        body = {"Node": "ext", "Address": "10.0.0.9", "Service": {
+            "ID": f"{name}-{n}", "Service": name, "Address": str(address),
+            "Weights": {"Passing": weight or 1, "Warning": 0}},
+            "Check": {"CheckID": f"{name}-{n}", "ServiceID": f"{name}-{n}",
+                      "Status": "passing" if weight else "warning"}}
+        urllib.request.urlopen(urllib.request.Request(
+            f"http://{host}:8500/v1/catalog/register", json.dumps(body).encode(), method="PUT"))
+    deadline = time.monotonic() + DEADLINE_S
+    while set(answer(name, agent, 255)) != {address for address, _ in instances}:
+        assert time.monotonic() < deadline, f"{name} is not in DNS"
+        time.sleep(0.05)
+
+
+def answer(name, server, qtype):
+    """Returns all addresses of one answer, in dnsd's order."""
+    labels = b"".join(bytes([len(x)]) + x.encode() for x in (name, "service", "consul", ""))
+    query = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + labels + struct.pack("!HH", qtype, 1)
+    with socket.create_connection((str(server), 53)) as conn, conn.makefile("rb") as stream:
+        conn.sendall(struct.pack("!H", len(query)) + query)
+        packet = stream.read(struct.unpack("!H", stream.read(2))[0])
+    addresses, at = [], len(query)
+    for _ in range(struct.unpack_from("!H", packet, 6)[0]):
+        size = packet[at + 11]
+        addresses.append(ipaddress.ip_address(packet[at + 12:at + 12 + size]))
+        at += 12 + size
+    return addresses
+
+
+def choices(name, count):
+    """Counts the addresses that a program tries first."""
+    texts = collections.Counter(
+        socket.getaddrinfo(f"{name}.service.consul.", 80, type=socket.SOCK_STREAM)[0][4][0]
+        for _ in range(count))
+    return collections.Counter({ipaddress.ip_address(text): n for text, n in texts.items()})
+
+
+def is_plausible(hits, share):
+    """Applies the Chernoff bound to a count of LOOKUPS trials."""
+    seen = hits / LOOKUPS
+    if share in (0, 1):
+        return seen == share
+    pairs = (seen, share), (1 - seen, 1 - share)
+    return LOOKUPS * sum(a * math.log(a / b) for a, b in pairs if a) < SURPRISE
+
+
+def check_shares(name, caller):
+    instances = draw_service(caller)
+    register(name, instances)
+    weights = collections.Counter()
+    for address, weight in instances:
+        weights[address] += weight
+    got, total = choices(name, LOOKUPS), sum(weights.values())
+    told(all(is_plausible(got[address], weights[address] / total) for address in weights),
+         f"{name}: {caller} obeys the weights of {len(weights)} addresses", (weights, got))
+
+    def distance(address):
+        return (int(address) ^ int(caller)).bit_length()
+
+    qtype = 1 if caller.version == 4 else 28
+    answers = [answer(name, AGENT[caller.version], qtype) for _ in range(20)]
+    told(all(sorted(a) == sorted(b for b in weights if distance(b) >= distance(a[0]))
+             for a in answers), f"{name}: the less similar addresses remain", (weights, answers))
+
+
+def remote_shares(version):
+    """Gives this host a new address and subnet for each service."""
+    for n in range(6):
+        caller = AGENT[version]
+        while caller == AGENT[version]:
+            caller = near(AGENT[version], rng.choice([8, 12] if version == 4 else [8, 64]))
+        length = rng.choice([16, 24, 28] if version == 4 else [64, 120])
+        ip(f"-{version}", "addr", "flush", "dev", "eth0", "scope", "global")
+        ip("addr", "add", f"{caller}/{length}", "dev", "eth0", *["nodad"] * (version == 6))
+        ip(f"-{version}", "route", "replace", "default", "dev", "eth0")
+        check_shares(f"spread-remote{version}-{n}", caller)
+
+
+def local_shares():
+    for n in range(6):
+        check_shares(f"spread-local-{n}", AGENT[6 if n % 2 else 4])
+
+
+def hints():
+    """The hint appears exactly if glibc, given all addresses, always makes the same choice."""
+    has_ipv6 = b"fd00" in subprocess.check_output(["ip", "-6", "addr"])
+    for n in range(16):
+        name, caller = f"plain{has_ipv6:d}-{n}", AGENT[6 if has_ipv6 and n % 4 == 0 else 4]
+        # Three addresses fit into a plain answer.
+        addresses = {address for address, _ in draw_service(caller)[:3]}
+        register(name, [(address, 1) for address in sorted(addresses)])
+        got = choices(name, 50)
+        why = subprocess.check_output([os.environ["DISCOCTL"], "why", name], text=True)
+        fixed = len(got) == 1 < len(addresses)
+        told(f"always prefer {min(got)}," in why if fixed else "prefer" not in why,
+             f"{name}: why has {'a' if fixed else 'no'} hint", (addresses, got, why))
+
+
+{"local-shares": local_shares, "hints": hints, "remote-shares-ipv4": lambda: remote_shares(4),
+ "remote-shares-ipv6": lambda: remote_shares(6)}[PROPERTY]()
