@@ -6,63 +6,108 @@
   hosts: disco_servers:disco_clients
   become: true
   gather_facts: false
-  any_errors_fatal: true
+  vars_files: [vars.yml]
   tasks:
-    # This asks all servers, even with --limit, so that a new or reinstalled
-    # host never creates a second cluster.
-    - name: Look for the servers' credentials
-      ansible.builtin.stat:
-        path: /var/lib/disco/secure/state.json
-      delegate_to: "{{ item }}"
-      loop: "{{ groups.disco_servers }}"
-      run_once: true
-      register: servers
-    - name: List the servers that have enrolled
-      ansible.builtin.set_fact:
-        enrolled_servers: "{{ servers.results | selectattr('stat.exists') | map(attribute='item') | list }}"
     - name: Copy the package
       ansible.builtin.copy:
         src: "{{ disco_package }}"
         dest: /var/cache/disco.deb
         mode: "0644"
+      register: copied
+    - name: Read the host's status
+      ansible.builtin.import_tasks: status.yml
+    # This asks all servers, even with --limit, so that a new or reinstalled
+    # host never creates a second cluster.  One host asks for all.  With run_once,
+    # Ansible would end the run at an unreachable server.
+    - name: Read the status of all servers
+      ansible.builtin.script:
+        cmd: host.sh status
+        executable: /bin/sh
+      delegate_to: "{{ item }}"
+      loop: "{{ groups.disco_servers if inventory_hostname == ansible_play_hosts[0] else [] }}"
+      register: survey
+      ignore_unreachable: true
+      failed_when: false
+      changed_when: false
+      check_mode: false
+    - name: Share the servers' replies  # noqa: run-once[task]
+      ansible.builtin.set_fact:
+        replies: "{{ survey.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
+      run_once: true
+    - name: Stop if there is no cluster and this run must not create one
+      ansible.builtin.fail:
+        msg: >-
+          No server that responds belongs to a cluster.
+          {{ 'To rule out a second cluster, these must respond too: ' ~ silent_servers | join(', ')
+          if silent_servers else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
+      when: not enrolled and not issuer
+    - name: Report that a real run would install the package
+      ansible.builtin.debug:
+        msg: A real run would install {{ disco_package }}.
+      changed_when: true
+      when: ansible_check_mode and outdated
     - name: Install the package on the clients and on new servers
-      ansible.builtin.apt:
-        deb: /var/cache/disco.deb
-      when: inventory_hostname not in enrolled_servers
+      ansible.builtin.import_tasks: package.yml
+      when: not enrolled or 'disco_servers' not in group_names
 
+# The leader comes last, so that an upgrade causes only one election.
 - name: Set up one server at a time
   hosts: disco_servers
   serial: 1
   become: true
   gather_facts: false
-  any_errors_fatal: true
-  vars:
-    issuer: &issuer "{{ (enrolled_servers + groups.disco_servers) | first }}"
-    ticket_options: -server
-    role_config: { snapshot_interval: 1h }
+  vars_files: [vars.yml]
   tasks:
-    - name: Upgrade the server
-      when: inventory_hostname in enrolled_servers
-      block:
-        - ansible.builtin.import_tasks: healthy.yml
-        - name: Install the package
-          ansible.builtin.apt:
-            deb: /var/cache/disco.deb
-    - name: Create the cluster
-      ansible.builtin.command: discoctl cluster create -enable-dns
-      when: inventory_hostname == issuer
-      register: created
-      changed_when: "'Nothing changed.' not in created.stdout"
-    - ansible.builtin.import_tasks: member.yml
-    - ansible.builtin.import_tasks: healthy.yml
+    - name: Find out whether the server is the leader now
+      ansible.builtin.import_tasks: status.yml
+    - name: Set up a server that is not the leader
+      ansible.builtin.include_tasks: server.yml
+      when: not comes_last
 
-- name: Set up the clients
-  hosts: disco_clients
+- name: Set up the leader
+  hosts: disco_servers
+  serial: 1
   become: true
   gather_facts: false
-  vars:
-    issuer: *issuer
-    ticket_options: ""
-    role_config: {}
+  vars_files: [vars.yml]
   tasks:
-    - ansible.builtin.import_tasks: member.yml
+    - name: Set up the server that was the leader
+      ansible.builtin.include_tasks: server.yml
+      when: comes_last
+
+- name: Set up the clients and check the servers
+  hosts: disco_servers:disco_clients
+  become: true
+  gather_facts: false
+  vars_files: [vars.yml]
+  tasks:
+    - name: Enable DNS lookups on request  # noqa: run-once[task]
+      ansible.builtin.command: discoctl acl enable-dns
+      delegate_to: "{{ issuer or groups.disco_servers[0] }}"
+      run_once: true
+      register: lookups
+      changed_when: "'Nothing changed.' not in lookups.stdout"
+      when: disco_enable_dns | default(false) | bool
+    - name: Set up a client
+      when: "'disco_servers' not in group_names"
+      block:
+        - name: Enroll the client
+          ansible.builtin.import_tasks: member.yml
+        - name: Apply the client's configuration
+          ansible.builtin.import_tasks: restart.yml
+    - name: Validate the configuration, including the files of others
+      ansible.builtin.command: discoctl validate -quiet /etc/disco
+      changed_when: false
+      when: left_out is not defined
+    - name: Report the servers that were skipped
+      ansible.builtin.fail:
+        msg: "{{ inventory_hostname }} was skipped.  Run the playbook again when all servers are healthy."
+      when: left_out is defined
+    - name: Check that each server has a leader
+      ansible.builtin.command: discoctl operator autopilot state
+      register: reply
+      until: reply.rc == 0
+      retries: "{{ disco_retries | default(60) }}"
+      delay: 2
+      changed_when: false
+      when: "'disco_servers' in group_names and not ansible_check_mode"

@@ -1,11 +1,16 @@
-# Waits until the servers are healthy and, if there are three, can lose one.
+# Waits until all servers are healthy.  Autopilot soon removes a dead server and
+# then calls the rest healthy, so this also counts them.
 - name: Wait until the servers are healthy
   ansible.builtin.command: discoctl operator autopilot state -format=json
   register: autopilot
+  vars:
+    state: "{{ autopilot.stdout | from_json }}"
+    joined: "{{ groups.disco_servers | map('extract', hostvars) | selectattr('new_member', 'defined') | list | length }}"
   until: >-
-    autopilot.rc == 0 and (autopilot.stdout | from_json).Healthy and
-    ((autopilot.stdout | from_json).FailureTolerance > 0 or
-    enrolled_servers | length < 3)
+    autopilot.rc == 0 and state.Healthy and
+    (state.FailureTolerance > 0 or state.Voters | length < 3) and
+    (state.Voters + state.ReadReplicas | default([], true)) | length >=
+    (enrolled_servers + silent_servers) | length + joined | int
   retries: "{{ disco_retries | default(60) }}"
   delay: 2
   changed_when: false

@@ -1,0 +1,6 @@
+# Applies the configuration that member.yml has staged.
+- name: Restart the agent with the new configuration
+  ansible.builtin.script:
+    cmd: host.sh restart
+    executable: /bin/sh
+  when: needs_restart
