@@ -78,6 +78,10 @@ catalogd_name(enum view_kind kind, const char *name, bool exists, void *arg)
 	if (!c->started || !server_names_known(c->server) ||
 	    !catalogd_dns_may(c, kind, name))
 		return;
+	/* dnsd ignores case, so the name stays until its last spelling goes. */
+	if (!exists && kind == VIEW_SERVICE &&
+	    server_shows_service(c->server, c->dns->acl, name))
+		return;
 	for (i = 0; i < c->dns->n; i++)
 		if (c->dns->link[i] != NULL)
 			send_name(c->dns->link[i], kind, name, exists);

@@ -57,6 +57,7 @@
 #include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/server/stream/subscription.h"
+#include "catalogd/store/store_spelling.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -582,16 +583,26 @@ server_free(struct server *srv)
 /* ---- what catalogd calls ---- */
 
 struct names_arg {
+	const struct store *store;
 	void	(*fn)(enum view_kind, const char *, void *);
 	void	*arg;
 };
+
+static bool
+names_spelling(const char *name, void *arg)
+{
+	struct names_arg *a = arg;
+
+	a->fn(VIEW_SERVICE, name, a->arg);
+	return true;
+}
 
 static bool
 names_service(const char *name, void *arg)
 {
 	struct names_arg *a = arg;
 
-	a->fn(VIEW_SERVICE, name, a->arg);
+	store_each_spelling(a->store, name, names_spelling, a);
 	return true;
 }
 
@@ -623,11 +634,18 @@ void
 server_names(struct server *srv,
     void (*fn)(enum view_kind, const char *, void *), void *arg)
 {
-	struct names_arg a = { fn, arg };
+	struct names_arg a = { srv->store, fn, arg };
 
 	store_each_name(srv->store, names_service, &a);
 	store_each_node(srv->store, names_node, &a);
 	store_each_query(srv->store, names_query, &a);
+}
+
+bool
+server_shows_service(const struct server *srv, const struct acl *acl,
+    const char *name)
+{
+	return rows_visible_spelling(acl, srv->store, name) != NULL;
 }
 
 bool

@@ -72,9 +72,12 @@ void server_free(struct server *);
  * called when it has caught up.
  */
 bool server_names_known(const struct server *);
-/* Runs the function for the name of each service, node and prepared query. */
+/* Visits each spelling of a service, and the name of each node and query. */
 void server_names(struct server *, void (*)(enum view_kind, const char *name,
     void *arg), void *arg);
+/* Returns true if an instance has the name in a spelling that acl may read. */
+bool server_shows_service(const struct server *, const struct acl *,
+    const char *name);
 /* Returns true if the server has caught up with the log, and keeps up. */
 bool server_is_current(const struct server *);
 bool server_is_leader(const struct server *);

@@ -15,6 +15,7 @@ struct node_row;
 struct service_row;
 struct service_set;
 struct session_row;
+struct spelling;
 struct store_use;
 
 /* The secondary indexes, and a row's entries in them: store_term.c. */
@@ -61,12 +62,14 @@ struct service_row {
 };
 RB_HEAD(service_tree, service_row);
 RB_HEAD(instance_tree, service_row);
+RB_HEAD(spelling_tree, spelling);
 
 /* All instances of one service name. */
 struct service_set {
 	RB_ENTRY(service_set)	 entry;
 	char			*name;
 	struct instance_tree	 rows;		/* by node, then id */
+	struct spelling_tree	 spellings;	/* see store_spelling.h */
 	size_t			 count;
 	uint64_t		 index;
 };
@@ -356,6 +359,9 @@ struct service_set *set_find(const struct store *, const char *name);
 struct kv_row *kv_find(const struct store *, const char *key);
 struct session_row *session_find(const struct store *, const char *id);
 struct query_row *query_find(const struct store *, const char *id);
+/* These count an instance's spelling, and report one that comes or goes. */
+void spelling_add(struct service_set *, const char *name, struct changes *);
+void spelling_remove(struct service_set *, const char *name, struct changes *);
 /* Finds the index of that name, or makes it. */
 struct named_index *named_get(struct store *, const char *name);
 /* Returns the value of the index of that name, or 0 if there is none. */

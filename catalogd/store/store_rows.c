@@ -228,10 +228,10 @@ set_join(struct store *s, struct service_row *svc, struct changes *ch)
 		set = xcalloc(1, sizeof(*set));
 		set->name = xstrdup(str_or(svc->s.service, ""));
 		RB_INIT(&set->rows);
+		RB_INIT(&set->spellings);
 		RB_INSERT(set_tree, &s->sets, set);
-		changes_name(ch, VIEW_SERVICE, set->name, true);
-		changes_add(ch, WATCH_SERVICE_NAMES, "");
 	}
+	spelling_add(set, svc->s.service, ch);
 	svc->set = set;
 	set->count++;
 	RB_INSERT(instance_tree, &set->rows, svc);
@@ -250,13 +250,12 @@ set_part(struct store *s, uint64_t index, struct service_row *svc,
 	service_touch(svc, index, ch);
 	changes_add(ch, WATCH_INSTANCES, set->name);
 	RB_REMOVE(instance_tree, &set->rows, svc);
+	spelling_remove(set, svc->s.service, ch);
 	set->count--;
 	svc->set = NULL;
 	if (!RB_EMPTY(&set->rows))
 		return;
 	s->index.gone = index;
-	changes_name(ch, VIEW_SERVICE, set->name, false);
-	changes_add(ch, WATCH_SERVICE_NAMES, "");
 	RB_REMOVE(set_tree, &s->sets, set);
 	free(set->name);
 	free(set);
@@ -339,6 +338,8 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 			set_join(s, svc, ch);
 			set_touch_checks(s, index, svc, ch);
 		} else {
+			spelling_add(svc->set, src->service, ch);
+			spelling_remove(svc->set, svc->s.service, ch);
 			row_clear(&node_service_schema, &svc->s,
 			    &svc->borrowed);
 			svc->s = *src;

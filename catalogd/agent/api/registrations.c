@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/acl/authorize.h"
 #include "catalogd/agent/agent_judge.h"
@@ -516,14 +517,16 @@ put_count(struct strmap *m, const char *key, size_t n)
 	strmap_put(m, key, text);
 }
 
-/* Leaves the services that the caller may read. */
+/* Leaves the services that the caller may read, in one spelling each. */
 static void
 may_read_names(const struct acl *acl, struct strs *names)
 {
 	size_t	i, n = 0;
 
 	for (i = 0; i < names->n; i++)
-		if (acl_allows(acl, ACL_SERVICE, MAY_READ, names->item[i]))
+		if (acl_allows(acl, ACL_SERVICE, MAY_READ, names->item[i]) &&
+		    (n == 0 ||
+		    strcasecmp(names->item[n - 1], names->item[i]) != 0))
 			names->item[n++] = names->item[i];
 		else
 			free(names->item[i]);

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_config.h"
+#include "catalogd/store/store_spelling.h"
 #include "catalogd/store/template.h"
 #include "common/acl/mesh_rule.h"
 #include "common/entries/config_entry.h"
@@ -242,6 +243,31 @@ bool
 rows_node_visible(const struct acl *acl, const struct node *n)
 {
 	return acl == NULL || see_node(acl, n);
+}
+
+struct spelling_search {
+	const struct acl	*acl;
+	const char		*found;
+};
+
+static bool
+try_spelling(const char *name, void *arg)
+{
+	struct spelling_search *x = arg;
+
+	if (x->acl == NULL || see_service_name(x->acl, name))
+		x->found = name;
+	return x->found == NULL;
+}
+
+const char *
+rows_visible_spelling(const struct acl *acl, const struct store *store,
+    const char *service)
+{
+	struct spelling_search x = { .acl = acl };
+
+	store_each_spelling(store, service, try_spelling, &x);
+	return x.found;
 }
 
 /* ---- cutting ---- */

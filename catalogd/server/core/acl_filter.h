@@ -12,6 +12,7 @@ struct node;
 struct schema;
 struct reply;
 struct server_call;
+struct store;
 struct wbuf;
 
 /* The changes that rows_judge() made.  Start with a zeroed struct. */
@@ -32,6 +33,12 @@ void rows_restore(struct row_cuts *);
 bool rows_may_see(const struct acl *, const struct schema *, const void *row);
 /* Returns true if acl may read the node, or is NULL. */
 bool rows_node_visible(const struct acl *, const struct node *);
+/*
+ * Returns the first spelling of a service that an instance has and acl may read,
+ * or NULL.  It belongs to the store.  A NULL acl may read everything.
+ */
+const char *rows_visible_spelling(const struct acl *, const struct store *,
+    const char *service);
 /*
  * Filters the encoded result of a write, which the store built without ACLs.
  * Sets the reply's error if the result cannot be decoded.

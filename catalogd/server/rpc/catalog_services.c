@@ -1,10 +1,12 @@
 /*
  * Catalog.ListServices: the names of all services, each with the tags that any of
  * its instances has.  A filter is asked of each instance before that, as in later
- * versions of Consul; 1.8 ignores it.
+ * versions of Consul; 1.8 ignores it.  Each exact spelling of a name has its own
+ * entry, tags and ACL decision.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/blocking.h"
@@ -12,6 +14,7 @@
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/catalog.h"
+#include "catalogd/store/store_spelling.h"
 #include "common/base/siphash.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
@@ -81,7 +84,7 @@ struct services_arg {
 	const struct filter	*filter;	/* of instances, or NULL */
 	const struct acl	*acl;		/* who reads; NULL: all */
 	const struct store	*store;
-	struct instances	 candidates;	/* on the nodes of a term */
+	struct instances	 candidates;	/* to be split by spelling */
 	/* The current service. */
 	bool			 matched;	/* an instance has matched */
 	struct tag_set		 seen;
@@ -127,27 +130,15 @@ put_service(struct services_arg *x, const char *name)
 	x->matched = false;
 }
 
-/* Without a condition, the index knows which few instances have all tags. */
-static bool
-add_indexed(const char *name, void *arg)
-{
-	struct services_arg *x = arg;
-
-	if (may_list(x, name)) {
-		store_each_first_tagged(x->store, name, add_tags, x);
-		put_service(x, name);
-	}
-	return true;
-}
-
 static bool
 match_instance(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct services_arg *x = arg;
+	bool conditional = x->filter != NULL || x->req->node_meta_filters.n > 0;
 	struct service_node row;
 
 	/* A match would reveal the fields of a hidden instance or node. */
-	if (!rows_node_visible(x->acl, n) ||
+	if ((conditional && !rows_node_visible(x->acl, n)) ||
 	    !node_meta_matches(n, &x->req->node_meta_filters))
 		return true;
 	if (x->filter != NULL) {
@@ -160,23 +151,11 @@ match_instance(const struct node *n, const struct node_service *s, void *arg)
 }
 
 static bool
-add_filtered(const char *name, void *arg)
-{
-	struct services_arg *x = arg;
-
-	if (may_list(x, name))
-		store_each_service(x->store, NULL, name, match_instance, x);
-	if (x->matched)
-		put_service(x, name);
-	return true;
-}
-
-static bool
 add_candidate(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct services_arg *x = arg;
 
-	if (may_list(x, store_instance_name(s)))
+	if (may_list(x, str_or(s->service, "")))
 		*(struct instance *)VEC_ADD(&x->candidates) =
 		    (struct instance){ .node = n, .service = s };
 	return true;
@@ -191,23 +170,66 @@ add_candidates_of(const struct node *n, void *arg)
 	return true;
 }
 
-/* Adds the services of the nodes that have the term. */
-static void
-add_on_nodes(struct services_arg *x, const struct term *term)
+static const char *
+spelling_of(const struct instance *x)
 {
-	const struct instances *all = &x->candidates;
+	return str_or(x->service->service, "");
+}
+
+/* Keeps the instances of each spelling together, in the order of the store. */
+static int
+candidate_cmp(const void *left, const void *right)
+{
+	const struct instance *a = left, *b = right;
+	int order = strcasecmp(spelling_of(a), spelling_of(b));
+
+	if (order == 0)
+		order = strcmp(spelling_of(a), spelling_of(b));
+	if (order == 0)
+		order = strcasecmp(a->node->node, b->node->node);
+	return order != 0 ? order : strcasecmp(str_or(a->service->id, ""),
+	    str_or(b->service->id, ""));
+}
+
+/* Adds an entry for each spelling of the candidates, and empties their list. */
+static void
+put_candidates(struct services_arg *x)
+{
+	struct instances *all = &x->candidates;
 	const char *name;
 
-	store_each_node_with(x->store, term, add_candidates_of, x);
-	instances_sort(&x->candidates);
+	if (all->n > 1)
+		qsort(all->item, all->n, sizeof(*all->item), candidate_cmp);
 	for (size_t i = 0; i < all->n; i++) {
-		name = store_instance_name(all->item[i].service);
+		name = spelling_of(&all->item[i]);
 		match_instance(all->item[i].node, all->item[i].service, x);
-		if (x->matched && (i + 1 == all->n || strcmp(name,
-		    store_instance_name(all->item[i + 1].service)) != 0))
+		if (x->matched && (i + 1 == all->n ||
+		    strcmp(name, spelling_of(&all->item[i + 1])) != 0))
 			put_service(x, name);
 	}
 	free(all->item);
+	memset(all, 0, sizeof(*all));
+}
+
+static bool
+add_service(const char *service, void *arg)
+{
+	struct services_arg *x = arg;
+	const char *name = store_only_spelling(x->store, service);
+
+	if (name == NULL) {
+		store_each_service(x->store, NULL, service, add_candidate, x);
+		put_candidates(x);
+	} else if (may_list(x, name) && x->filter != NULL) {
+		store_each_service(x->store, NULL, name, match_instance, x);
+		if (x->matched)
+			put_service(x, name);
+	} else if (may_list(x, name)) {
+		/* The index knows which few instances have all tags. */
+		store_each_first_tagged(x->store, name, add_tags, x);
+		put_service(x, name);
+	}
+	return true;
 }
 
 /*
@@ -244,11 +266,11 @@ catalog_list_services_read(struct server *srv, const void *req,
 	x.store = srv->store;
 	wb_init(&x.tags, 0);
 	wb_init(&x.all, 0);
-	if (node_meta_term(srv->store, &x.req->node_meta_filters, &term))
-		add_on_nodes(&x, &term);
-	else
-		store_each_name(srv->store,
-		    x.filter != NULL ? add_filtered : add_indexed, &x);
+	if (node_meta_term(srv->store, &x.req->node_meta_filters, &term)) {
+		store_each_node_with(srv->store, &term, add_candidates_of, &x);
+		put_candidates(&x);
+	} else
+		store_each_name(srv->store, add_service, &x);
 	if (reply_filter_end(r))
 		put_services(&x, meta, r);
 	wb_free(&x.all);
@@ -263,14 +285,22 @@ catalog_service_list_depends(struct server *srv, const void *req,
 	depends_on(d, WATCH_SERVICE_NAMES, "");
 }
 
-static bool
-add_name(const char *name, void *arg)
-{
-	struct indexed_service_list *a = arg;
-	struct service_name *x;
+struct names_arg {
+	const struct store		*store;
+	const struct acl		*acl;		/* NULL: all */
+	struct indexed_service_list	*list;
+};
 
-	x = VEC_ADD(&a->services);
-	x->name = (char *)(uintptr_t)name;
+/* This list has a service once, however its instances spell it. */
+static bool
+add_name(const char *service, void *arg)
+{
+	struct names_arg *x = arg;
+	const char *name = rows_visible_spelling(x->acl, x->store, service);
+
+	if (name != NULL)
+		((struct service_name *)VEC_ADD(&x->list->services))->name =
+		    (char *)(uintptr_t)name;
 	return true;
 }
 
@@ -279,12 +309,13 @@ catalog_service_list_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	struct indexed_service_list a;
+	struct names_arg x = { srv->store, r->rows ? r->acl : NULL, &a };
 
 	(void)req;
 	memset(&a, 0, sizeof(a));
 	META_PUT(&a, meta);
 	a.services.set = true;
-	store_each_name(srv->store, add_name, &a);
+	store_each_name(srv->store, add_name, &x);
 	reply_schema(r, &indexed_service_list_schema, &a);
 	free(a.services.item);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -150,6 +151,7 @@ gateway_ports(const struct store *store, const char *gateway,
 /* The rows borrow from the store. */
 struct row_search {
 	const struct store		*store;
+	const struct acl		*acl;		/* NULL: reads all */
 	const struct config_entry	*entry;
 	struct indexed_gateway_services	 a;
 };
@@ -176,16 +178,18 @@ add_by_wildcard(const char *service, void *arg)
 {
 	struct row_search		*x = arg;
 	const struct entry_listener	*l;
+	const char			*name;
 	char				*protocol;
 
-	if (!is_in_wildcard(x->store, service))
+	if (!is_in_wildcard(x->store, service) ||
+	    (name = rows_visible_spelling(x->acl, x->store, service)) == NULL)
 		return true;
 	protocol = store_service_protocol(x->store, service);
 	for (size_t i = 0; i < x->entry->listeners.n; i++) {
 		l = &x->entry->listeners.item[i];
 		if (str_equal(l->protocol, str_or(protocol, "tcp")) &&
 		    listener_names(l, WILDCARD) && !listener_names(l, service))
-			add_row(x, l, service)->from_wildcard = true;
+			add_row(x, l, name)->from_wildcard = true;
 	}
 	free(protocol);
 	return true;
@@ -220,7 +224,7 @@ catalog_gateway_services_read(struct server *srv, const void *req,
 {
 	const struct service_request	*q = req;
 	struct row_search		 x = {
-		.store = srv->store,
+		.store = srv->store, .acl = r->rows ? r->acl : NULL,
 		.entry = store_config(srv->store, KIND_INGRESS, q->service_name)
 	};
 

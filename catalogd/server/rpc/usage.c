@@ -11,6 +11,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/usage.h"
 #include "catalogd/store/store_config.h"
+#include "catalogd/store/store_spelling.h"
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_virtual.h"
 #include "common/response/consul_version.h"
@@ -47,6 +48,14 @@ see_instance(const struct node *n, const struct node_service *s, void *arg)
 	return !u->good;
 }
 
+/* The agent keeps the first spelling that its caller may read. */
+static bool
+add_spelling(const char *name, void *down)
+{
+	strs_add(down, name);
+	return true;
+}
+
 static bool
 see_service(const char *name, void *arg)
 {
@@ -58,7 +67,7 @@ see_service(const char *name, void *arg)
 	u->good = false;
 	store_each_service(u->store, NULL, name, see_instance, u);
 	if (!u->good && u->ndown++ < NAMED_MAX)
-		strs_add(u->down, name);
+		store_each_spelling(u->store, name, add_spelling, u->down);
 	return true;
 }
 
