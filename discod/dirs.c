@@ -21,6 +21,8 @@
 #include "discod/rundir_gc.h"
 #include "discod/start.h"
 
+#define PID_FILE_MAX	4096
+
 static char *
 data_of(const struct parent *p, enum proc proc)
 {
@@ -277,24 +279,33 @@ open_pid_file(struct parent *p)
 	}
 }
 
+static bool
+write_pid_file(const struct parent *p, const char *text)
+{
+	return ftruncate(p->pid_fd, 0) == 0 &&
+	    pwrite(p->pid_fd, text, strlen(text), 0) == (ssize_t)strlen(text);
+}
+
 /* Who holds the lock runs; who does not is a second one. */
 static void
 lock_pid_file(struct parent *p)
 {
-	char	old[32], text[32];
+	char	old[PID_FILE_MAX], text[32];
 	ssize_t	n;
-	int	len;
+	bool	existed, locked;
 
 	if (p->cfg.pid_file != NULL)
 		p->pid_path = xstrdup(p->cfg.pid_file);
 	else
 		xasprintf(&p->pid_path, "%s/discod.pid", p->cfg.run_dir);
-	if (open_pid_file(p) == -1) {
-		if (p->pid_fd == -1)
-			start_fail(p, "pid_file: cannot open %s: %s",
-			    p->pid_path, strerror(errno));
-		n = read(p->pid_fd, old, sizeof(old) - 1);
-		old[n > 0 ? n : 0] = '\0';
+	existed = access(p->pid_path, F_OK) == 0;
+	locked = open_pid_file(p) == 0;
+	if (p->pid_fd == -1)
+		start_fail(p, "pid_file: cannot open %s: %s", p->pid_path,
+		    strerror(errno));
+	n = pread(p->pid_fd, old, sizeof(old) - 1, 0);
+	old[n > 0 ? n : 0] = '\0';
+	if (!locked) {
 		old[strcspn(old, "\n")] = '\0';
 		close(p->pid_fd);
 		p->pid_fd = -1;
@@ -302,9 +313,14 @@ lock_pid_file(struct parent *p)
 		    "second agent on this host needs its own -run-dir", old,
 		    p->pid_path);
 	}
-	len = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
-	if (ftruncate(p->pid_fd, 0) == -1 ||
-	    write(p->pid_fd, text, (size_t)len) != len)
+	(void)snprintf(text, sizeof(text), "%ld\n", (long)getpid());
+	/*
+	 * Consul does not lock its pid file, so it may still run.  An agent that
+	 * restarts itself finds its own pid.
+	 */
+	if (existed && strcmp(old, text) != 0)
+		p->old_pid = xstrdup(old);
+	if (!write_pid_file(p, text))
 		start_fail(p, "pid_file: cannot write %s: %s", p->pid_path,
 		    strerror(errno));
 }
@@ -334,15 +350,29 @@ dirs_make_log(struct parent *p)
 }
 
 void
+dirs_commit(struct parent *p)
+{
+	str_set(&p->old_pid, NULL);
+}
+
+static void
+release_pid_file(struct parent *p)
+{
+	if (p->old_pid != NULL) {
+		if (!write_pid_file(p, p->old_pid))
+			log_warn("pid_file: cannot restore %s", p->pid_path);
+	} else if (!p->restart)	/* the init script must find the next process */
+		(void)unlink(p->pid_path);
+	str_set(&p->old_pid, NULL);
+	close(p->pid_fd);
+	p->pid_fd = -1;
+}
+
+void
 dirs_remove(struct parent *p)
 {
-	if (p->pid_fd != -1) {
-		/* The init script must find an agent that restarts itself. */
-		if (!p->restart)
-			(void)unlink(p->pid_path);
-		close(p->pid_fd);
-		p->pid_fd = -1;
-	}
+	if (p->pid_fd != -1)
+		release_pid_file(p);
 	/* The command that has asked for a restart waits in the directory. */
 	if (!p->run_made || p->restart)
 		return;

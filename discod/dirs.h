@@ -38,7 +38,12 @@ void dirs_log_owners(const struct parent *);
  */
 char *dirs_explain_denial(const struct parent *);
 
-/* Removes the pid file, and the run directory if it is temporary. */
+/* Call this when the agent is up.  The pid file is its own from then on. */
+void dirs_commit(struct parent *);
+/*
+ * Removes the pid file, and the run directory if it is temporary.  Before
+ * dirs_commit(), a pid file that already existed gets its text back instead.
+ */
 void dirs_remove(struct parent *);
 
 #endif

@@ -27,6 +27,7 @@
 #include "common/privsep/control.h"
 #include "discod/children.h"
 #include "discod/control.h"
+#include "discod/dirs.h"
 #include "discod/founding.h"
 #include "discod/lifecycle.h"
 #include "discod/logfile.h"
@@ -66,6 +67,7 @@ suite_check_ready(struct parent *p)
 	founding_commit(p);
 	consul_guard_commit(p);
 	control_commit(p);
+	dirs_commit(p);
 	start_record(p, NULL);
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);
