@@ -66,6 +66,30 @@ active(const struct ca_roots *a)
 	return NULL;
 }
 
+START_TEST(the_ca_exists_before_the_first_write_succeeds)
+{
+	struct world		 w;
+	struct ca_roots		 a;
+	struct ca_tables	 t;
+
+	world_init(&w, "");
+	w.conf.ca.enabled = true;
+	world_start(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	ck_assert_uint_ne(store_ca_index(w.srv->store), 0);
+	ck_assert_uint_lt(store_ca_index(w.srv->store),
+	    store_node(w.srv->store, "n1")->create_index);
+	/* The leaves count on from t.serial, so none repeats the root's. */
+	roots(&w, &a);
+	store_ca(w.srv->store, &t);
+	ck_assert_uint_gt(active(&a)->serial, 0);
+	ck_assert_uint_le(active(&a)->serial, t.serial);
+	schema_clear(&ca_tables_schema, &t);
+	schema_clear(&ca_roots_schema, &a);
+	world_clear(&w);
+}
+END_TEST
+
 /* In the last second of its life, whenever that is. */
 static bool
 is_trusted(const struct issued_cert *c, const struct ca_root *root)
@@ -918,6 +942,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     a_numeric_secret_id_is_hidden_and_restored,
+    the_ca_exists_before_the_first_write_succeeds,
     leader_makes_a_ca, agent_gets_a_certificate, what_is_not_signed,
     an_agent_gets_no_name_of_another_host,
     a_secure_cluster_signs_for_agents_only_if_enabled,

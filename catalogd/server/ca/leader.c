@@ -1,8 +1,8 @@
 /*
  * Connect's CA itself: the leader makes it, and takes what is too old away.
  *
- *	no serial number yet -> one is drawn -> root, key and configuration are
- *	made and written in one entry -> certificates are signed
+ * A new leader proposes the first serial number, and then the root, its key and
+ * the configuration in one entry.  Both precede the first write of a client.
  *
  * In a secure cluster it is that of the hosts: cluster_ca.c.  A secondary
  * datacenter gets its root from the primary: secondary.c.
@@ -34,7 +34,6 @@
 #include "common/privsep/condition.h"
 
 #define LOOK_MS		1000	/* until it is there */
-#define SOON_MS		100	/* when there will be a serial number */
 #define TIDY_MS		60000	/* from then on */
 #define SKEW_MAX_NS	(24 * 3600 * NS_PER_S)	/* between leaders' clocks */
 #define HOSTS_MS	5000	/* while hosts have to move */
@@ -247,6 +246,16 @@ ca_copy_config(const struct server *srv, const struct ca_tables *t)
 	return c;
 }
 
+/*
+ * The first serial number is the index of the entry that draws it, and leaves
+ * get higher ones.  So the root need not wait until that entry is applied.
+ */
+static uint64_t
+root_serial(const struct server *srv, const struct ca_tables *t)
+{
+	return t->serial != 0 ? t->serial : store_applied(srv->store) + 1;
+}
+
 /* The root that hosts know, or where there is none, or another one is wanted, one
  * by the options. */
 static bool
@@ -255,7 +264,8 @@ add_first(struct ca_task *task, const struct ca_now *ca, struct ca_change *e)
 	struct ca_options	 options = ca->options;
 	struct ca_context	 c = { .task = task, .options = &options };
 	struct ca_terms		 t = {
-		.cluster = e->config->cluster, .serial = ca->t.serial,
+		.cluster = e->config->cluster,
+		.serial = root_serial(task->srv, &ca->t),
 		.now_s = ev_wall_ns() / NS_PER_S
 	};
 	struct ca		 own = { 0 };
@@ -429,14 +439,15 @@ look(void *arg)
 	} else if (r.error == NULL) {
 		ev_timer_set(l->timer, drop_roots(srv, &ca));
 		drop_keys(srv, &ca);
-	} else if (ca.t.serial == 0) {
-		draw_serial(srv);
-		ev_timer_set(l->timer, SOON_MS);
 	} else if (is_new(&ca.t)) {
+		if (ca.t.serial == 0)
+			draw_serial(srv);
 		if (now >= l->wait_ms && !secondary_awaits_root(srv)) {
 			make_ca(srv);
 			l->wait_ms = now + APPLY_MS;
 		}
+	} else if (ca.t.serial == 0) {
+		draw_serial(srv);
 	} else if (!l->told_provider) {
 		log_warnx("connect: cannot sign certificates: %s", r.error);
 		l->told_provider = true;
