@@ -200,6 +200,8 @@ value_given(const struct value *v, const struct key_info *k)
 static const struct { enum key key; const char *text; } instead[] = {
 	{ KEY_TEL_CIR_TOKEN, NOT_SENT },
 	{ KEY_TEL_CIR_SUBMIT, NOT_SENT },
+	{ KEY_NO_REMOTE_EXEC, "this agent never runs the commands of \"consul "
+	    "exec\"; use SSH or a similar tool" },
 };
 
 /* Whoever sets these must not believe that they have an effect. */

@@ -342,6 +342,21 @@ START_TEST(telemetry_is_taken_or_said_to_be_ignored)
 }
 END_TEST
 
+START_TEST(enabling_remote_exec_gives_a_warning)
+{
+	struct got	g;
+
+	build_ok(&g, "{" BASE ", \"disable_remote_exec\": false}");
+	ck_assert_uint_eq(g.c.warnings.n, 1);
+	ck_assert(any_line(&g.c.warnings, "disable_remote_exec is accepted, "
+	    "but has no effect: this agent never runs"));
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"disable_remote_exec\": true}");
+	ck_assert_uint_eq(g.c.warnings.n, 0);
+	got_clear(&g);
+}
+END_TEST
+
 START_TEST(only_execd_gets_a_cloud_query)
 {
 	struct got	g;
@@ -405,6 +420,7 @@ main(void)
 	tcase_add_test(tc, names_without_a_key_do_what_the_table_says);
 	tcase_add_test(tc, later_names_set_the_key);
 	tcase_add_test(tc, telemetry_is_taken_or_said_to_be_ignored);
+	tcase_add_test(tc, enabling_remote_exec_gives_a_warning);
 	tcase_add_test(tc, only_execd_gets_a_cloud_query);
 	tcase_add_test(tc, an_unsupported_cloud_beside_addresses_is_ignored);
 	tcase_add_test(tc, a_program_to_join_by_may_run);
