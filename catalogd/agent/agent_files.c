@@ -30,6 +30,7 @@
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
 #include "common/base/log.h"
+#include "common/base/siphash.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
 
@@ -80,6 +81,7 @@ struct agent_files {
 	writer_done_fn	*done;
 	void		*arg;
 	int		 last_error;	/* of background writes */
+	uint64_t	 claims_hash;	/* of CLAIMS_FILE; 0: not known */
 	struct state_queue *states;
 	struct agent	*agent;		/* knows the owners of the states */
 };
@@ -529,6 +531,8 @@ on_change(void *arg, int error)
 	if (error != 0 && error != f->last_error)
 		log_warnx("cannot update the stored services and checks: %s",
 		    writer_strerror(error));
+	if (error != 0)
+		f->claims_hash = 0;
 	f->last_error = error;
 }
 
@@ -667,6 +671,7 @@ void
 agent_files_save_claims(struct agent_files *f, struct agent *a)
 {
 	struct persisted_claims	 p = { 0 };
+	uint64_t		 hash;
 	size_t			 len;
 	char			*path, *text;
 
@@ -675,8 +680,11 @@ agent_files_save_claims(struct agent_files *f, struct agent *a)
 	ports_record(a->ports, &p.ports, &p.claims);
 	reserved_ids_record(a->reserved_ids, &p);
 	text = persist_encode(&persisted_claims_schema, &p, &len);
-	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
-	change(f, WRITER_REPLACE, path, text);
+	if ((hash = siphash_private(text, len)) != f->claims_hash) {
+		f->claims_hash = hash;
+		xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
+		change(f, WRITER_REPLACE, path, text);
+	}
 	free(text);
 	schema_clear(&persisted_claims_schema, &p);
 }

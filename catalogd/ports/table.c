@@ -325,11 +325,14 @@ prepare_claim(struct ports *all, struct claim *claim,
 	uint64_t		 shared;
 
 	facts->trusted = claim->of->trusted;
-	facts->since = ++all->arrivals;
+	facts->since = all->arrivals + 1;
 	if (other != NULL)
 		continue_claim(claim, other, acl != NULL);
 	for (other = NULL; (other = next_on_port(all, claim, other)) != NULL;)
 		continue_claim(claim, other, acl != NULL);
+	/* A claim that continues is no arrival, so the record stays the same. */
+	if (facts->since > all->arrivals)
+		all->arrivals = facts->since;
 	if (facts->trusted) {
 		facts->closed = facts->inherited = false;
 		facts->shared = 0;
