@@ -130,8 +130,8 @@ admits(struct limit *l, size_t quota, const char *owner, size_t n)
 	return limit_admits(l, agent_account(&o, owner), NULL, n);
 }
 
-int
-agent_admit_checks(struct agent *a, const struct acl *acl, const char *owner,
+static int
+admit_checks(struct agent *a, const struct acl *acl, const char *owner,
     size_t n, struct agent_error *err)
 {
 	size_t	 max = quota_scaled(QUOTA_NODE_CHECKS, a->cat.quota_multiplier);
@@ -157,6 +157,17 @@ gain_of_checks(struct agent *a, const struct local_service *old,
 	return n;
 }
 
+static size_t
+count_checks(struct agent *a, const struct node_service *svc)
+{
+	struct local_check	*c = NULL;
+	size_t			 n = 0;
+
+	while ((c = agent_check_of(a, svc->id, c)) != NULL)
+		n += !c->deleted;
+	return n;
+}
+
 /*
  * This binds the callers that have no quota.  The servers cannot apply their own
  * limit, because the checks reach them in many small requests.
@@ -166,15 +177,34 @@ admit_tag_copies(struct agent *a, const struct node_service *svc, size_t nchecks
     struct agent_error *err)
 {
 	struct quota_copies	 copies = { 0 };
-	struct local_check	*c = NULL;
-	size_t			 registered = 0;
+	size_t			 registered = count_checks(a, svc);
 
-	while ((c = agent_check_of(a, svc->id, c)) != NULL)
-		registered += !c->deleted;
 	if (tag_copies_add(&copies, &svc->tags,
 	    nchecks > registered ? nchecks : registered))
 		return 0;
 	return def_error(err, CALL_INVALID, TAG_COPIES_ERROR);
+}
+
+int
+agent_admit_check(struct agent *a, const struct acl *acl,
+    const struct health_check *chk, const struct node_service *svc,
+    const struct check_def *def, struct agent_error *err)
+{
+	const struct local_check	*old = agent_check_find(a, chk->check_id);
+	struct quota_copies		 copies = { 0 };
+
+	if (!acl_is_manager(acl))
+		return admit_checks(a, acl, agent_owner_of(svc),
+		    agent_check_gain(a, chk, svc, def), err);
+	/* A replacement adds no copy, even if too many checks were saved. */
+	if (svc == NULL || svc->tags.n == 0 ||
+	    (old != NULL && str_equal(old->chk.service_id, svc->id)) ||
+	    tag_copies_add(&copies, &svc->tags, count_checks(a, svc) + 1))
+		return 0;
+	return def_error(err, CALL_INVALID, "cannot add a check to the service "
+	    "\"%s\": the copies of the service's tags in each check would "
+	    "exceed the limit of %u tags and %u bytes; use fewer checks or tags",
+	    svc->id, QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
 }
 
 int
@@ -200,7 +230,7 @@ agent_admit_service(struct agent *a, const struct acl *acl,
 		gain += agent_check_gain(a, &chk, svc, defs[i]);
 		schema_clear(&health_check_schema, &chk);
 	}
-	return agent_admit_checks(a, acl, owner, gain, err);
+	return admit_checks(a, acl, owner, gain, err);
 }
 
 bool
@@ -211,8 +241,9 @@ agent_admits_tags(struct agent *a, const struct local_service *s,
 	struct agent_error	 err;
 
 	next.tags = *tags;
-	return !a->cat.acl.enabled ||
-	    agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
+	if (!a->cat.acl.enabled)
+		return admit_tag_copies(a, &next, 0, &err) == 0;
+	return agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
 }
 
 bool
@@ -269,5 +300,5 @@ agent_admit_maintenance(struct agent *a, const struct acl *acl,
 	    str_equal(c->chk.notes, RESTART_NOTES))
 		gain = agent_check_gain(a, &chk, &s->svc, NULL);
 	free(chk.check_id);
-	return agent_admit_checks(a, acl, s->owner, gain, err);
+	return admit_checks(a, acl, s->owner, gain, err);
 }

@@ -43,8 +43,10 @@ size_t agent_check_gain(struct agent *, const struct health_check *,
 int agent_admit_service(struct agent *, const struct acl *,
     const struct node_service *, const struct check_def **, size_t n,
     struct agent_error *);
-int agent_admit_checks(struct agent *, const struct acl *, const char *owner,
-    size_t gain, struct agent_error *);
+/* This one needs an ACL.  The service is NULL for a check of the node. */
+int agent_admit_check(struct agent *, const struct acl *,
+    const struct health_check *, const struct node_service *,
+    const struct check_def *, struct agent_error *);
 int agent_admit_maintenance(struct agent *, const struct acl *,
     const struct agent_maintenance *, struct agent_error *);
 /* Returns true if there is room for the tags that the catalog has. */

@@ -334,9 +334,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 	str_set(&n.chk.type, source == AGENT_FILE ? "" : check_def_type(d));
 	n.token = token;
 	n.source = source;
-	if (acl != NULL && agent_admit_checks(a, acl,
-	    agent_owner_of_id(a, d->service_id), agent_check_gain(a, &n.chk,
-	    s == NULL ? NULL : &s->svc, d), err) == -1) {
+	if (acl != NULL && agent_admit_check(a, acl, &n.chk,
+	    s == NULL ? NULL : &s->svc, d, err) == -1) {
 		new_check_clear(&n);
 		return -1;
 	}

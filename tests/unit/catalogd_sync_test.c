@@ -515,6 +515,34 @@ START_TEST(tags_from_the_server_need_room_for_their_copies_in_checks)
 }
 END_TEST
 
+START_TEST(without_acls_the_servers_tags_must_fit_into_the_checks)
+{
+	struct bench		 b;
+	struct held		 h;
+	struct node_service	*s;
+	struct wbuf		 w;
+	char			*text;
+
+	setup(&b);
+	held_node(&h, &b);
+	wb_init(&w, 0);
+	wb_str(&w, "{\"Name\":\"ads\",\"EnableTagOverride\":true,\"Checks\":[");
+	for (int i = 0; i < 100; i++)
+		wb_printf(&w, "%s{\"TTL\":\"1h\"}", i > 0 ? "," : "");
+	wb_str(&w, "]}");
+	text = wb_detach_str(&w);
+	register_service(b.a, text, false, 0, err, sizeof(err));
+	s = held_service(&h, &b, "ads");
+	for (int i = 0; i < 2000; i++)
+		strs_add(&s->tags, "t");
+	full(&b, &h);
+	ck_assert_uint_eq(agent_service_find(b.a, "ads")->svc.tags.n, 0);
+	free(text);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(tags_come_from_the_server_if_the_service_allows)
 {
 	struct bench		 b;
@@ -1454,6 +1482,7 @@ UNIT_MAIN("catalogd_sync",
     strays_are_deregistered_but_what_the_leader_owns,
     output_in_deferral_is_not_compared,
     tags_come_from_the_server_if_the_service_allows,
+    without_acls_the_servers_tags_must_fit_into_the_checks,
     rows_of_another_service_are_only_replaced,
     a_check_that_moves_within_its_service_is_not_removed,
     changes_are_pushed_although_the_catalog_is_too_large_to_read,
