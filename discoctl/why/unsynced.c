@@ -43,15 +43,37 @@ hint_service_token(const struct why_facts *f, struct why *w, const char *id)
 		    "token.", len, name);
 }
 
-/* Adds that hint if the servers rejected the token of a service. */
+static bool
+is_deregistration(const struct json *unsynced)
+{
+	const struct json	*ending = json_get(unsynced, "Ending");
+
+	return ending != NULL && ending->truth;
+}
+
+static bool
+is_token_rejected(const struct json *unsynced)
+{
+	const char	*error = text_of(unsynced, "Why");
+
+	return err_is_permission_denied(error) || err_is_acl_not_found(error);
+}
+
+/* Adds the remedy if the servers rejected the token of a service or check. */
 static void
 hint_if_token_rejected(const struct why_facts *f, struct why *w,
     const struct json *unsynced)
 {
-	const char	*error = text_of(unsynced, "Why");
-
-	if (strcmp(text_of(unsynced, "Kind"), "node") != 0 &&
-	    (err_is_permission_denied(error) || err_is_acl_not_found(error)))
+	if (strcmp(text_of(unsynced, "Kind"), "node") == 0 ||
+	    !is_token_rejected(unsynced))
+		return;
+	if (is_deregistration(unsynced))
+		why_hint(w, "The agent finishes the deregistration when its own "
+		    "token may write its node. Run \"discoctl acl token create "
+		    "-node-identity %s:DATACENTER\" on a server, and then "
+		    "\"discoctl acl set-agent-token agent SECRET\" on %s.",
+		    f->node, f->node);
+	else
 		hint_service_token(f, w, text_of(unsynced, "ID"));
 }
 
@@ -116,18 +138,24 @@ concerns(const struct why_facts *f, const struct json *unsynced)
 bool
 why_hint_unsynced(const struct why_facts *f, struct why *w)
 {
-	const struct json	*u, *ending;
+	const struct json	*u, *change = NULL, *removal = NULL;
 	size_t			 n = 0;
 	char			*text;
 
 	if (f->name->datacenter != NULL || f->main.status != 200)
 		return false;
 	for (u = first(f->untold); u != NULL; u = u->next) {
-		if (!concerns(f, u) || ++n > LISTED_MAX)
+		if (!concerns(f, u))
 			continue;
-		ending = json_get(u, "Ending");
+		if (is_deregistration(u) && removal == NULL)
+			removal = u;
+		if (!is_deregistration(u) && change == NULL &&
+		    *text_of(u, "Service") != '\0')
+			change = u;
+		if (++n > LISTED_MAX)
+			continue;
 		xasprintf(&text, "The servers rejected %s %s \"%s\" on %s: %s",
-		    ending != NULL && ending->truth ? "the deregistration of" :
+		    is_deregistration(u) ? "the deregistration of" :
 		    "the latest change to", text_of(u, "Kind"),
 		    text_of(u, "ID"), f->node, text_of(u, "Why"));
 		/* An excluded instance decides more than this does. */
@@ -140,7 +168,7 @@ why_hint_unsynced(const struct why_facts *f, struct why *w)
 	if (n > LISTED_MAX)
 		why_hint(w, "The servers rejected %zu more.", n - LISTED_MAX);
 	if (f->name->kind != WHY_NODE)
-		hint_if_token_rejected(f, w,
-		    why_row(f->untold, "Service", f->name->name));
+		hint_if_token_rejected(f, w, change);
+	hint_if_token_rejected(f, w, removal);
 	return n > 0;
 }
