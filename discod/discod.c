@@ -5,13 +5,13 @@
  */
 #include <sys/prctl.h>
 
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "common/base/crash.h"
 #include "common/base/duration.h"
+#include "common/base/early_signals.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
 #include "common/privsep/sandbox.h"
@@ -90,9 +90,6 @@ release_boot(void *arg)
 		dirs_lock_pid(p);
 		start_done(p, 0);
 	}
-	/* A reload or a log rotation must not end the wait. */
-	(void)signal(SIGHUP, SIG_IGN);
-	(void)signal(SIGUSR1, SIG_IGN);
 	notify(getenv("NOTIFY_SOCKET"), "READY=1\nWATCHDOG=1\n"
 	    "STATUS=not serving yet; auto_config is waiting for a server");
 }
@@ -287,6 +284,7 @@ main(int argc, char **argv)
 		    .exit_status = 1, .undo = undo };
 	char		**args, *enrolled = NULL;
 
+	early_signals_hold();
 	memory_start();
 	start_stdio();
 	log_init("discod");

@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 
 #include "common/base/duration.h"
+#include "common/base/early_signals.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
 #include "common/base/util.h"
@@ -346,6 +347,7 @@ suite_signals(struct parent *p)
 	signal(SIGPIPE, SIG_IGN);
 	for (i = 0; i < NELEM(sigs); i++)
 		p->signals[i] = ev_signal_new(p->ev, sigs[i], on_signal, p);
+	early_signals_release();
 	p->timer = ev_timer_new(p->ev, on_timer, p);
 	ev_timer_set(p->timer, SLOW_START_MS);
 }
@@ -357,7 +359,9 @@ suite_signals_free(struct parent *p)
 
 	/* A late signal must not replace the exit status. */
 	sigfillset(&all);
-	if (!p->restart)
+	if (p->restart)
+		early_signals_hold();
+	else
 		(void)sigprocmask(SIG_BLOCK, &all, NULL);
 	for (size_t i = 0; i < NELEM(p->signals); i++)
 		if (p->signals[i] != NULL)

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/early_signals.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/stamp.h"
@@ -151,6 +152,8 @@ start_detach(struct parent *p)
 	/* A process that holds the pid file has already detached. */
 	if (p->cfg.foreground || p->pid_fd != -1)
 		return;
+	/* The new process does not inherit a pending signal. */
+	p->reload_due |= early_signals_want_reload();
 	if (pipe2(fds, O_CLOEXEC) == -1 || (pid = fork()) == -1)
 		start_fail(p, "cannot start in the background: %s; use -f to "
 		    "stay in the foreground", strerror(errno));

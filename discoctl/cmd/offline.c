@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/early_signals.h"
 #include "common/base/image.h"
 #include "common/base/program.h"
 #include "common/base/service_options.h"
@@ -63,6 +64,7 @@ cmd_agent(struct ctl *c, int argc, char **argv)
 		free(args[0]);
 		args[0] = xstrdup("discod");
 	}
+	early_signals_hold();
 	execvp(path, args);
 	fprintf(stderr, "%s: cannot run %s: %s\n", c->prog, path,
 	    strerror(errno));
