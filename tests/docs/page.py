@@ -4,6 +4,7 @@
     page.py typed FILE DIRECTORY   prints one of these files with real values
     page.py match STEP DIRECTORY   compares DIRECTORY/output with the page
     page.py coverage               checks that every page has its test
+    page.py collisions PAGE...     checks that no page replaces another's file
 
 tests/docs/README describes the conventions.  tests/docs/lib.sh is the caller.
 """
@@ -290,10 +291,56 @@ def coverage() -> list[str]:
     return complaints
 
 
+def written_files(step: Step) -> dict[str, bool]:
+    """Return the absolute paths that a step writes, and if it replaces each."""
+    if step.kind == "file":
+        return {step.text: True}
+    # The lines after the first are the text of a here-document.
+    line = re.sub(r"(?:\\|(?<=\|)|(?<=&&))\n", " ", step.text).split("\n")[0]
+    lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
+    lexer.whitespace_split = True
+    written: dict[str, bool] = {}
+    programs: list[list[str]] = [[]]
+    for word in lexer:
+        if re.fullmatch(r"&?[<>]+&?", word):
+            target = next(lexer, "")
+            if ">" in word:
+                written[target] = ">>" not in word
+        elif word in ("|", "||", "&&", ";", "&"):
+            programs.append([])
+        else:
+            programs[-1].append(word)
+    for name, *args in filter(None, programs):
+        if name in ("install", "cp", "mv", "ln") and "-d" not in args:
+            written[args[-1]] = True
+        elif name == "tee":
+            written |= dict.fromkeys(args, "-a" not in args)
+        elif name == "curl" and "-o" in args:
+            written[args[args.index("-o") + 1]] = True
+    return {path: replaces for path, replaces in written.items()
+            if re.fullmatch(r"/(?!dev/).*[^/]", path)}
+
+
+def collisions(pages: list[Path]) -> list[str]:
+    """Return a complaint for each file that a page replaces and another writes.
+
+    The hosts do not matter, because a reader may follow both on one host.
+    """
+    writes = [(path, page, step.line, replaces)
+              for page in pages for step in parse(page)
+              for path, replaces in written_files(step).items()]
+    return sorted({f"{page}:{line}: replaces {path}, which {other}:{at} writes"
+                   for path, page, line, replaces in writes if replaces
+                   for same, other, at, _ in writes
+                   if same == path and other != page})
+
+
 def main(action: str, *args: str) -> int | str:
     """Run one action and return the exit status or an error message."""
     if action == "coverage":
         return "\n".join(coverage()) or 0
+    if action == "collisions":
+        return "\n".join(collisions([Path(page) for page in args])) or 0
     name, work = args[0], Path(args[1])
     if action == "split":
         try:
