@@ -10,7 +10,7 @@ TOOL	 = $$($(STATIC_CC) -dumpmachine)
 
 # Debian's releases differ in the names of some archives, and in the need for zstd.
 archives = $(wildcard $(patsubst %,$(STATIC_LIBS)/root/usr/lib/*/lib%.a,$(1)))
-ARCHIVES = $(call archives,raft curl unbound event hogweed nettle gmp tasn1 idn2 unistring \
+ARCHIVES = $(call archives,raft curl unbound hogweed nettle gmp tasn1 idn2 unistring \
 	   nghttp2 ssl crypto zstd z uv uv_a yajl_s msgpackc msgpack-c pcre2-8 seccomp expat \
 	   yaml bsd md)
 STATIC_LDFLAGS_amd64 = -static-pie -Wl,-z,pack-relative-relocs
