@@ -955,11 +955,17 @@ server_addresses(const struct server *srv, struct strs *gossip,
 	struct member_row *row;
 	char addr[ADDR_TEXT_MAX];
 
+	/* Just after a start, gossip has not even listed this server. */
+	add_address(gossip, srv->agent.advertise_addr,
+	    (unsigned)srv->agent.port_lan);
+	add_address(rpc, srv->agent.advertise_addr,
+	    (unsigned)srv->agent.port_rpc);
 	SERVER_MEMBERS_FOREACH(row, srv) {
-		if (row->m.status != MEMBER_ALIVE || !is_ours(srv, &row->m))
+		if (is_self(srv, &row->m) || row->m.status != MEMBER_ALIVE ||
+		    !is_ours(srv, &row->m))
 			continue;
 		membership_rpc(&row->m, addr, sizeof(addr));
-		if (srv->conf.acl.enabled && !row->m.self &&
+		if (srv->conf.acl.enabled &&
 		    !membership_in_raft(srv, tag(&row->m, "id"), addr))
 			continue;
 		add_address(gossip, row->m.addr, (unsigned)row->m.port);

@@ -31,7 +31,8 @@ void server_members_end(struct server *);
 void server_members_extent(struct server *, enum members_extent);
 /*
  * Appends the gossip and RPC addresses of this datacenter's live servers, such
- * as "10.0.0.1:8301" and "10.0.0.1:8300".  The caller clears both lists.
+ * as "10.0.0.1:8301" and "10.0.0.1:8300".  This server always comes first.  The
+ * caller clears both lists.
  */
 void server_addresses(const struct server *, struct strs *gossip,
     struct strs *rpc);
