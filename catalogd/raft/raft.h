@@ -210,6 +210,8 @@ bool replica_in_memory(const struct replica *);
 /* Fills in the servers of the membership in force, and returns their count. */
 size_t replica_servers(const struct replica *, struct replica_server *,
     size_t max);
+/* Starts to store replica_id(), which a restart without a log would change. */
+void replica_store_id(struct replica *);
 /*
  * Begins a log whose first entry names these servers.  Each of them has to do
  * so with the same list.  -1: there is a log.

@@ -115,6 +115,12 @@ finish_bootstrap(struct replica *r)
 	r->boot = NULL;
 }
 
+void
+replica_store_id(struct replica *r)
+{
+	disk_meta_write(r->disk, &r->meta);
+}
+
 int
 replica_bootstrap(struct replica *r, const struct replica_server *s, size_t n)
 {
@@ -187,6 +193,10 @@ choose_id(struct replica *r, const struct disk_found *f)
 
 	if (f->has_meta) {
 		r->meta = f->meta;
+		/* A crash before the first entry leaves no cluster behind. */
+		if ((r->meta.flags & META_HAS_LOG) == 0 && f->n == 0 &&
+		    !f->has_snapshot)
+			r->meta.cluster = 0;
 		if (r->meta.last != 0) {
 			r->meta.last = 0;
 			disk_meta_write(r->disk, &r->meta);

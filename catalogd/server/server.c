@@ -14,6 +14,7 @@
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/cluster/compare.h"
+#include "catalogd/server/cluster/empty_servers.h"
 #include "catalogd/server/cluster/health_poll.h"
 #include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/cluster/reconcile.h"
@@ -466,6 +467,7 @@ server_report(struct server *srv, struct loop_report *report)
 		    REPLICA_SERVERS_MAX, 0);
 		replica_sample_contact(srv->replica);
 		quorum_check(srv);
+		empty_servers_report(srv);
 		vacancy_poll(srv);
 		lost_writes_report(srv->life->lost_writes);
 		health_poll_refresh(srv->health_poll);

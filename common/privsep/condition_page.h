@@ -14,6 +14,7 @@
 #define PAGE_DISK	"docs/troubleshooting.md#a-disk-is-slow-or-full"
 #define PAGE_FAILED \
 	"docs/troubleshooting.md#a-running-node-is-reported-as-failed"
+#define PAGE_FOUNDING	"docs/troubleshooting.md#new-servers-elect-no-leader"
 #define PAGE_JOIN	"docs/troubleshooting.md#a-node-does-not-join"
 #define PAGE_NEXT_START	"docs/troubleshooting.md#a-change-has-no-effect"
 #define PAGE_REFUSED	"docs/troubleshooting.md#a-program-ignores-an-error"

@@ -322,7 +322,8 @@ condition_report_has_leader(struct condition_report *r)
 			if (lost)
 				blame_lost_writes(kept.conditions.item +
 				    kept.conditions.n - 1);
-		} else if (kind_of(c) != CONDITION_SERVERS_SILENT) {
+		} else if (kind_of(c) != CONDITION_SERVERS_SILENT &&
+		    kind_of(c) != CONDITION_SERVERS_EMPTY) {
 			*(struct condition *)VEC_ADD(&kept.conditions) = *c;
 			continue;
 		}

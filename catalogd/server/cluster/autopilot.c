@@ -129,6 +129,13 @@ ident_free(struct ident *i)
 	free(i);
 }
 
+void
+membership_forget(struct server *srv)
+{
+	while (!LIST_EMPTY(&srv->membership->idents))
+		ident_free(LIST_FIRST(&srv->membership->idents));
+}
+
 /* Forgets the members that claimed to be servers and have gone. */
 static void
 idents_prune(struct server *srv)
@@ -294,7 +301,8 @@ status_disco_server_read(struct server *srv, const void *req,
 	memset(&a, 0, sizeof(a));
 	a.raft_id = replica_id(srv->replica);
 	a.cluster = replica_cluster(srv->replica);
-	a.servers = st.servers;
+	/* A first entry counts while it is still on its way to the disk. */
+	a.servers = st.servers > 0 ? st.servers : srv->membership->founders;
 	a.last_index = st.data_index;
 	a.last_term = st.data_term;
 	a.conf_index = st.conf_index;
@@ -494,8 +502,8 @@ add(struct server *srv, struct replica_server *s, size_t n,
 			srv->membership->warned_ms = ev_now(srv->ev);
 			log_warnx("raft: cannot add server %s: its log belongs "
 			    "to another cluster, or it bootstrapped itself "
-			    "with bootstrap_expect 1.  First find out which "
-			    "side has the current data, because this server "
+			    "with bootstrap_expect 1.  First save a backup on "
+			    "each side and compare them, because this server "
 			    "may be the outdated one; see \"A server has "
 			    "created a second cluster\" in "
 			    "docs/troubleshooting.md.  Stop only the outdated "
@@ -942,7 +950,7 @@ on_round(void *arg)
 		if (srv->members_known)
 			boot_round(srv);
 		ev_timer_set(srv->membership->timer, BOOT_ROUND_MS);
-	} else if (st.servers > 1 && !replica_leader(srv->replica, &leader)) {
+	} else if (st.servers != 1 && !replica_leader(srv->replica, &leader)) {
 		leaderless_round(srv);
 		ev_timer_set(srv->membership->timer, ASK_AGAIN_MS);
 	}
@@ -973,9 +981,7 @@ membership_free(struct server *srv)
 {
 	struct membership *r = srv->membership;
 
-	while (!LIST_EMPTY(&r->idents))
-		ident_free(LIST_FIRST(&r->idents));
-	boot_clear(r);
+	membership_forget(srv);
 	ev_timer_free(r->timer);
 	ev_timer_free(r->restart);
 	free(r);

@@ -1,6 +1,6 @@
 /*
  * The servers of the replicated log, as autopilot.c knows them, and
- * bootstrap.c and recover.c read them.
+ * bootstrap.c, recover.c and empty_servers.c read them.
  */
 #ifndef CATALOGD_SERVER_CLUSTER_AUTOPILOT_INT_H
 #define CATALOGD_SERVER_CLUSTER_AUTOPILOT_INT_H
@@ -8,6 +8,8 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "common/types/limits.h"
+
+#define TOLD_MS 10000	/* without a leader, a response counts so long */
 
 #define DISCO_SERVER(F, T)						\
 	F(T, UINT, , raft_id, "RaftID", 0, NULL)			\
@@ -64,13 +66,15 @@ struct membership {
 	LIST_HEAD(, ident)	 idents;
 	struct health		 health[REPLICA_SERVERS_MAX];
 	size_t			 nhealth;
-	/* the servers to begin a log with, by node id, and the hash of them */
-	char			*set[BOOTSTRAP_EXPECT_MAX];
-	size_t			 nset;
+	/* The hash of the servers that this one would begin a log with, or 0. */
 	uint64_t		 set_hash;
+	/* The number of servers in the first entry, once this one writes it. */
+	size_t			 founders;
+	/* Since when some server has kept this one from beginning, or 0. */
+	uint64_t		 barred_ms;
 	/* Since when no other server would begin a log, or 0. */
 	uint64_t		 only_founder_ms;
-	/* The last logged reason not to bootstrap alone, and its time. */
+	/* The last logged reason not to bootstrap, and its time. */
 	const char		*objection;
 	uint64_t		 objection_ms;
 	/* Called instead of bootstrapping alone, or NULL. */
@@ -95,6 +99,8 @@ struct membership {
 
 /* What that node has said of itself so far; made if there is nothing yet. */
 struct ident *membership_ident(struct server *, const char *node_id);
+/* Forgets all responses, and cancels the calls that are under way. */
+void membership_forget(struct server *);
 /* Asks that server who it is, unless it was asked within again_ms. */
 void membership_ask(struct server *, const struct member *, uint64_t again_ms);
 /* Returns true if the peer has stopped responding to this leader. */
@@ -110,10 +116,16 @@ bool membership_can_commit(const struct server *, const struct replica_server *,
 /* recover.c: reports a peer that has not taken part in this server's recovery. */
 void recovery_report_peer(const struct server *, const struct member *,
     const struct ident *);
+/* Returns the end of this server's log, in the form that others report. */
+struct disco_server recovery_position(const struct replica_stats *);
+/* Returns true if the first server's log is more recent than the second's. */
+bool recovery_is_ahead(const struct disco_server *, const struct disco_server *);
 
 /* bootstrap.c: begins a log, if it is time. */
 void boot_round(struct server *);
-/* Forgets the servers that were chosen. */
-void boot_clear(struct membership *);
+/* Returns true if the member is configured to begin a log. */
+bool boot_is_founder(const struct member *);
+/* Returns true if a Consul server or a follower may have the cluster's data. */
+bool boot_awaits_takeover(struct server *);
 
 #endif

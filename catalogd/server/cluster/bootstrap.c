@@ -1,7 +1,11 @@
 /*
- * How servers begin a replicated log together, with bootstrap_expect N: when N
- * servers see the same N, and none of them knows of a log, each makes the same
- * first entry.
+ * The creation of a cluster's first Raft log.
+ *
+ * With bootstrap_expect N, a server without a log always chooses the N lowest
+ * node IDs that are alive now and expect N.  It begins a log only when every
+ * live server, asked after that choice, reports no other choice and no other
+ * log.  From then on it reports that log.  Of two servers that see each other,
+ * the one that chose last therefore learns the other's final choice.
  *
  * A server with bootstrap_expect 1 comes here only if it has found other servers
  * (discod/founding.h).  It begins a log once all of them have reported none.
@@ -19,159 +23,178 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/types/names.h"
 
 #define FRESH_MS 3000		/* an answer counts so long for a bootstrap */
 #define AGAIN_MS 500
-#define SETTLE_MS 5000		/* for gossip to reveal another founder */
+#define SETTLE_MS 5000		/* for gossip to reveal all servers */
 #define REMIND_MS 60000		/* between log lines about the wait */
 
-static int
-cmp_text(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
+/* ---- reasons to wait ---- */
 
-static bool
-is_candidate(const struct server *srv, const struct member *m)
-{
-	return m->status == MEMBER_ALIVE &&
-	    !member_is_read_replica(m) &&
-	    strtoull(membership_tag(m, "expect"), NULL, 10) ==
-	    srv->agent.bootstrap_expect;
-}
-
-void
-boot_clear(struct membership *r)
-{
-	while (r->nset > 0)
-		free(r->set[--r->nset]);
-	r->set_hash = 0;
-}
+/* If several servers object, the reason that comes last here is reported. */
+enum objection {
+	NO_OBJECTION, OTHER_CHOICE, OTHER_NUMBER, OTHER_FOUNDER, IS_SILENT,
+	IS_DOWN, HAS_LOG, RUNS_CONSUL, IS_STANDBY
+};
 
 /*
- * Are the servers that were chosen all there still?  Then the choice stays, for
- * the others have heard it.
+ * Only an operator can end a wait that has a remedy.  Most of these also occur
+ * during an ordinary start, so they are reported only after SETTLE_MS.
  */
-static bool
-set_holds(const struct server *srv)
-{
-	const struct membership *r = srv->membership;
-	const struct member *m;
-	size_t i;
+static const struct {
+	const char	*why, *remedy;
+} objections[] = {
+	[OTHER_CHOICE] = { "has not chosen the same first servers",
+	    "Check that \"discoctl members\" lists the same servers there. If "
+	    "{} runs disco 0.10 or earlier, restart it." },
+	[OTHER_NUMBER] = { "has another bootstrap_expect",
+	    "Give all servers the same bootstrap_expect, and restart those that "
+	    "you change." },
+	[OTHER_FOUNDER] = { "will bootstrap instead", NULL },
+	[IS_SILENT] = { "has not reported whether it has a Raft log",
+	    "Open the RPC port of {}, which is 8300 by default, and check its "
+	    "TLS settings. If it has no data that you need, you can stop it "
+	    "instead." },
+	[IS_DOWN] = { "is down and may have the cluster's data",
+	    "Start it. If it has no data that you need, run: discoctl "
+	    "force-leave {}" },
+	[HAS_LOG] = { "already belongs to a cluster; waiting for its leader to "
+	    "add this server", NULL },
+	[RUNS_CONSUL] = { "runs Consul, and may have the cluster's data", NULL },
+	[IS_STANDBY] = { "is a standby with Consul's data; waiting for it to "
+	    "take over", NULL }
+};
 
-	for (i = 0; i < r->nset; i++) {
-		m = membership_by_id(srv, r->set[i]);
-		if (m == NULL || !is_candidate(srv, m))
-			return false;
-	}
-	return r->nset > 0;
-}
+/* The most important objection of one round. */
+struct verdict {
+	enum objection	 objection;
+	const char	*name;		/* of the server, borrowed */
+};
 
 static void
-set_choose(struct server *srv)
+verdict_add(struct verdict *v, const struct member *m, enum objection o)
 {
-	struct membership *r = srv->membership;
-	size_t n = 0, i, want = (size_t)srv->agent.bootstrap_expect;
-	struct member_row *row;
-	const char *id[64];
-
-	boot_clear(r);
-	SERVER_MEMBERS_FOREACH(row, srv)
-		if (row->peer && is_candidate(srv, &row->m) && n < NELEM(id))
-			id[n++] = membership_tag(&row->m, "id");
-	if (n < want || want > BOOTSTRAP_EXPECT_MAX)
-		return;
-	qsort(id, n, sizeof(id[0]), cmp_text);
-	for (i = 0; i < want; i++) {
-		r->set[r->nset++] = xstrdup(id[i]);
-		r->set_hash = hash_bytes(id[i], strlen(id[i]), r->set_hash);
-	}
-	r->set_hash |= 1;
-}
-
-/*
- * Asks the others whether they have a log.  True: one has, or is to begin it.
- */
-static bool
-boot_barred(struct server *srv)
-{
-	struct member_row *row;
-	struct ident *i;
-
-	SERVER_MEMBERS_FOREACH(row, srv) {
-		if (!row->peer || membership_is_self(srv, &row->m) ||
-		    row->m.status != MEMBER_ALIVE)
-			continue;
-		if (strmap_get(&row->m.tags, "bootstrap") != NULL)
-			return true;
-		membership_ask(srv, &row->m, AGAIN_MS);
-		i = membership_ident(srv, membership_tag(&row->m, "id"));
-		if (i->told_ms != 0 && i->is.servers > 0 &&
-		    i->is.set != srv->membership->set_hash)
-			return true;
-	}
-	return false;
-}
-
-/* Returns why this member keeps us from bootstrapping alone, or NULL. */
-static const char *
-objection(struct server *srv, const struct member *m)
-{
-	const char *node_id = membership_tag(m, "id");
-	const struct ident *id = membership_ident(srv, node_id);
-
-	if (m->status == MEMBER_ALIVE)
-		membership_ask(srv, m, AGAIN_MS);
-	else if (srv->membership->restore != NULL && id->is.servers == 0)
-		return NULL;
-	if (id->is.servers > 0)
-		return "already belongs to a cluster; waiting for its leader "
-		    "to add this server";
-	if (m->status != MEMBER_ALIVE)
-		return "is down and may have the cluster's data; start it, or "
-		    "remove it with \"discoctl force-leave\"";
-	if (id->told_ms == 0 || ev_now(srv->ev) - id->told_ms > FRESH_MS)
-		return "has not reported whether it has a Raft log";
-	if (strmap_get(&m->tags, "bootstrap") != NULL &&
-	    strcmp(node_id, srv->agent.node_id) < 0)
-		return "will bootstrap instead";
-	return NULL;
+	if (o > v->objection)
+		*v = (struct verdict){ o, m->name };
 }
 
 /* Logs why this server begins no log, but repeats a reason only rarely. */
 static void
-log_objection(struct server *srv, const char *name, const char *why)
+log_objection(struct server *srv, const struct verdict *v)
 {
 	struct membership *r = srv->membership;
+	const char *why = objections[v->objection].why;
+	char *remedy;
 
 	if (why == r->objection &&
 	    ev_now(srv->ev) - r->objection_ms <= REMIND_MS)
 		return;
 	r->objection = why;
 	r->objection_ms = ev_now(srv->ev);
-	log_warnx("raft: not %s: server %s %s", r->restore != NULL ?
-	    "restoring the backup" : "creating a new cluster", name, why);
+	remedy = condition_text(str_or(objections[v->objection].remedy, ""),
+	    v->name, NULL);
+	log_warnx("raft: not %s: server %s %s%s%s", r->restore != NULL ?
+	    "restoring the backup" : "creating a new cluster", v->name, why,
+	    *remedy != '\0' ? ". " : "", remedy);
+	free(remedy);
 }
 
-/* Returns true if a Consul server or a follower has the cluster's data. */
+/* Returns true if a server objects, and reports that to the operator. */
 static bool
-awaits_takeover(struct server *srv)
+must_wait(struct server *srv, const struct verdict *v)
 {
+	struct membership *r = srv->membership;
+	const char *remedy = objections[v->objection].remedy;
+
+	if (v->objection == NO_OBJECTION) {
+		r->barred_ms = 0;
+		return false;
+	}
+	if (r->barred_ms == 0)
+		r->barred_ms = ev_now(srv->ev);
+	if (remedy != NULL && ev_now(srv->ev) - r->barred_ms < SETTLE_MS)
+		return true;
+	log_objection(srv, v);
+	if (remedy != NULL) {
+		condition_set(CONDITION_BOOTSTRAP_BLOCKED, v->name, "%s has no "
+		    "Raft log, and %s %s.", srv->agent.node_name, v->name,
+		    objections[v->objection].why);
+		condition_advise(CONDITION_BOOTSTRAP_BLOCKED, v->name, remedy,
+		    v->name, NULL);
+	}
+	return true;
+}
+
+/* Objects if a Consul server or a follower has the cluster's data. */
+static struct verdict
+judge_takeover(struct server *srv)
+{
+	struct verdict v = { 0 };
 	struct member_row *row;
 
 	RB_FOREACH(row, member_tree, &srv->members)
 		if (row->m.status != MEMBER_LEFT &&
-		    strmap_get(&row->m.tags, TAG_STANDBY) != NULL) {
-			log_objection(srv, row->m.name, "is a standby with "
-			    "Consul's data; waiting for it to take over");
-			return true;
-		} else if (membership_runs_consul(srv, &row->m)) {
-			log_objection(srv, row->m.name, "runs Consul, and may "
-			    "have the cluster's data");
-			return true;
-		}
-	return false;
+		    strmap_get(&row->m.tags, TAG_STANDBY) != NULL)
+			verdict_add(&v, &row->m, IS_STANDBY);
+		else if (membership_runs_consul(srv, &row->m))
+			verdict_add(&v, &row->m, RUNS_CONSUL);
+	return v;
+}
+
+bool
+boot_awaits_takeover(struct server *srv)
+{
+	return judge_takeover(srv).objection != NO_OBJECTION;
+}
+
+static bool
+is_fresh(const struct server *srv, const struct ident *id)
+{
+	return id->told_ms != 0 && ev_now(srv->ev) - id->told_ms <= FRESH_MS;
+}
+
+/* ---- the first entry ---- */
+
+static void
+describe_voter(struct server *srv, const struct member *m,
+    struct replica_server *s)
+{
+	*s = (struct replica_server){ .voter = true };
+	(void)strlcpy(s->node_id, membership_tag(m, "id"), sizeof(s->node_id));
+	membership_rpc(m, s->address, sizeof(s->address));
+	s->id = membership_is_self(srv, m) ? replica_id(srv->replica) :
+	    membership_ident(srv, membership_tag(m, "id"))->is.raft_id;
+}
+
+static void
+begin_log(struct server *srv, const struct replica_server *s, size_t n)
+{
+	if (replica_bootstrap(srv->replica, s, n) == 0)
+		srv->membership->founders = n;
+}
+
+/* ---- one founder ---- */
+
+static enum objection
+objection_to_one(struct server *srv, const struct member *m)
+{
+	const char *node_id = membership_tag(m, "id");
+	const struct ident *id = membership_ident(srv, node_id);
+
+	if (m->status == MEMBER_ALIVE)
+		membership_ask(srv, m, AGAIN_MS);
+	if (id->is.servers > 0)
+		return HAS_LOG;
+	if (m->status != MEMBER_ALIVE)
+		return srv->membership->restore != NULL ? NO_OBJECTION : IS_DOWN;
+	if (!is_fresh(srv, id))
+		return IS_SILENT;
+	if (strmap_get(&m->tags, "bootstrap") != NULL &&
+	    strcmp(node_id, srv->agent.node_id) < 0)
+		return OTHER_FOUNDER;
+	return NO_OBJECTION;
 }
 
 static void
@@ -180,25 +203,47 @@ boot_alone(struct server *srv)
 	struct replica_server self = { .voter = true };
 	struct membership *r = srv->membership;
 	struct member_row *row;
-	const char *why = NULL, *name = NULL, *one;
+	struct verdict v = { 0 };
 
 	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && !membership_is_self(srv, &row->m) &&
-		    row->m.status != MEMBER_LEFT &&
-		    (one = objection(srv, &row->m)) != NULL) {
-			why = one;
-			name = row->m.name;
-		}
-	if (why == NULL && r->restore != NULL)
+		    row->m.status != MEMBER_LEFT)
+			verdict_add(&v, &row->m, objection_to_one(srv, &row->m));
+	if (must_wait(srv, &v))
+		return;
+	if (r->restore != NULL) {
 		r->restore(r->restore_arg);
-	else if (why == NULL) {
-		self.id = replica_id(srv->replica);
-		(void)strlcpy(self.node_id, srv->agent.node_id,
-		    sizeof(self.node_id));
-		server_rpc_addr(srv, self.address, sizeof(self.address));
-		(void)replica_bootstrap(srv->replica, &self, 1);
-	} else
-		log_objection(srv, name, why);
+		return;
+	}
+	self.id = replica_id(srv->replica);
+	(void)strlcpy(self.node_id, srv->agent.node_id, sizeof(self.node_id));
+	server_rpc_addr(srv, self.address, sizeof(self.address));
+	begin_log(srv, &self, 1);
+}
+
+static bool
+may_vote(const struct member_row *row)
+{
+	return row->peer && row->m.status == MEMBER_ALIVE &&
+	    !member_is_read_replica(&row->m);
+}
+
+static bool
+has_enough_servers(const struct server *srv)
+{
+	struct member_row *row;
+	size_t alive = 0;
+
+	SERVER_MEMBERS_FOREACH(row, srv)
+		alive += may_vote(row);
+	return alive >= srv->agent.bootstrap_expect;
+}
+
+bool
+boot_is_founder(const struct member *m)
+{
+	return strmap_get(&m->tags, "expect") != NULL ||
+	    strmap_get(&m->tags, "bootstrap") != NULL;
 }
 
 /*
@@ -209,22 +254,140 @@ static bool
 is_only_founder(struct server *srv)
 {
 	struct member_row *row;
-	size_t alive = 0;
 
 	if (!str_empty(srv->agent.secure))
 		return false;
-	SERVER_MEMBERS_FOREACH(row, srv) {
-		if (!row->peer || row->m.status != MEMBER_ALIVE ||
-		    member_is_read_replica(&row->m))
-			continue;
-		if (!membership_is_self(srv, &row->m) &&
-		    (strmap_get(&row->m.tags, "expect") != NULL ||
-		    strmap_get(&row->m.tags, "bootstrap") != NULL))
+	SERVER_MEMBERS_FOREACH(row, srv)
+		if (may_vote(row) && !membership_is_self(srv, &row->m) &&
+		    boot_is_founder(&row->m))
 			return false;
-		alive++;
-	}
-	return alive >= srv->agent.bootstrap_expect;
+	return has_enough_servers(srv);
 }
+
+/* ---- several founders ---- */
+
+/* The first servers of the cluster, in the order of their node IDs. */
+struct choice {
+	const struct member	*member[BOOTSTRAP_EXPECT_MAX];	/* borrowed */
+	size_t			 n;		/* 0 if too few are alive */
+	uint64_t		 hash;		/* as in Status.DiscoServer */
+};
+
+static bool
+expects_the_same(const struct server *srv, const struct member *m)
+{
+	return strtoull(membership_tag(m, "expect"), NULL, 10) ==
+	    srv->agent.bootstrap_expect;
+}
+
+/* Returns the candidate with the lowest node ID above this one, or NULL. */
+static const struct member *
+next_candidate(const struct server *srv, const char *after)
+{
+	const struct member *best = NULL;
+	struct member_row *row;
+	const char *id;
+
+	SERVER_MEMBERS_FOREACH(row, srv) {
+		id = membership_tag(&row->m, "id");
+		if (may_vote(row) && expects_the_same(srv, &row->m) &&
+		    strcmp(id, after) > 0 && (best == NULL ||
+		    strcmp(id, membership_tag(best, "id")) < 0))
+			best = &row->m;
+	}
+	return best;
+}
+
+static struct choice
+choose(const struct server *srv)
+{
+	struct choice c = { 0 };
+	const char *id = "";
+
+	for (; c.n < srv->agent.bootstrap_expect; c.n++) {
+		if (c.n == NELEM(c.member) ||
+		    (c.member[c.n] = next_candidate(srv, id)) == NULL)
+			return (struct choice){ 0 };
+		id = membership_tag(c.member[c.n], "id");
+		c.hash = hash_bytes(id, strlen(id), c.hash);
+	}
+	c.hash |= 1;
+	return c;
+}
+
+static bool
+is_chosen(const struct choice *c, const char *node_id)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (strcmp(membership_tag(c->member[i], "id"), node_id) == 0)
+			return true;
+	return false;
+}
+
+/* Reports the choice to the others.  Only later calls to them count for it. */
+static void
+publish(struct server *srv, const struct choice *c)
+{
+	if (c->hash == srv->membership->set_hash)
+		return;
+	srv->membership->set_hash = c->hash;
+	membership_forget(srv);
+	/* Another server may now write this one's Raft ID into its log. */
+	if (is_chosen(c, srv->agent.node_id))
+		replica_store_id(srv->replica);
+}
+
+/*
+ * cluster is the ID that the chosen servers' log would have.  A faster server
+ * may already have begun that very log.
+ */
+static enum objection
+objection_to_choice(struct server *srv, const struct member *m,
+    const struct choice *c, uint64_t cluster)
+{
+	const struct ident *id = membership_ident(srv, membership_tag(m, "id"));
+
+	membership_ask(srv, m, AGAIN_MS);
+	if (id->is.servers > 0)
+		return c->n > 0 && id->is.cluster == cluster ? NO_OBJECTION :
+		    HAS_LOG;
+	if (!is_fresh(srv, id))
+		return IS_SILENT;
+	if (strmap_get(&m->tags, "bootstrap") != NULL)
+		return OTHER_FOUNDER;
+	if (!expects_the_same(srv, m))
+		return id->is.set != 0 || (c->n == 0 &&
+		    !member_is_read_replica(m)) ? OTHER_NUMBER : NO_OBJECTION;
+	if (id->is.set != c->hash &&
+	    (id->is.set != 0 || is_chosen(c, id->node_id)))
+		return OTHER_CHOICE;
+	return NO_OBJECTION;
+}
+
+static void
+boot_together(struct server *srv, const struct choice *c)
+{
+	struct replica_server s[BOOTSTRAP_EXPECT_MAX];
+	struct member_row *row;
+	struct verdict v = { 0 };
+	uint64_t cluster;
+
+	for (size_t i = 0; i < c->n; i++)
+		describe_voter(srv, c->member[i], &s[i]);
+	cluster = c->n > 0 ? replica_first_cluster(s, c->n) : 0;
+	SERVER_MEMBERS_FOREACH(row, srv)
+		if (row->peer && !membership_is_self(srv, &row->m) &&
+		    row->m.status == MEMBER_ALIVE)
+			verdict_add(&v, &row->m,
+			    objection_to_choice(srv, &row->m, c, cluster));
+	/* Then the missing servers are the reason, whatever the others report. */
+	if (!has_enough_servers(srv))
+		v.objection = NO_OBJECTION;
+	if (!must_wait(srv, &v) && is_chosen(c, srv->agent.node_id))
+		begin_log(srv, s, c->n);
+}
+
+/* ---- rounds ---- */
 
 void
 bootstrap_defer_restore(struct server *srv, void (*restore)(void *), void *arg)
@@ -236,54 +399,25 @@ bootstrap_defer_restore(struct server *srv, void (*restore)(void *), void *arg)
 void
 boot_round(struct server *srv)
 {
-	struct replica_server s[BOOTSTRAP_EXPECT_MAX];
 	struct membership *r = srv->membership;
+	struct verdict takeover = judge_takeover(srv);
+	struct choice c = choose(srv);
 	uint64_t now = ev_now(srv->ev);
-	const struct member *m;
-	struct ident *id;
-	bool self = false;
-	uint64_t begun = 0;
-	size_t i;
 
-	if (r->restore == NULL && awaits_takeover(srv))
+	if (r->founders > 0)
 		return;
+	if (r->restore == NULL && takeover.objection != NO_OBJECTION) {
+		(void)must_wait(srv, &takeover);
+		return;
+	}
+	publish(srv, &c);
 	if (!is_only_founder(srv))
 		r->only_founder_ms = 0;
 	else if (r->only_founder_ms == 0)
 		r->only_founder_ms = now;
 	if (srv->agent.bootstrap_expect == 1 || (r->only_founder_ms != 0 &&
-	    now - r->only_founder_ms >= SETTLE_MS)) {
+	    now - r->only_founder_ms >= SETTLE_MS))
 		boot_alone(srv);
-		return;
-	}
-	if (!set_holds(srv))
-		set_choose(srv);
-	if (boot_barred(srv))
-		return;
-	memset(s, 0, sizeof(s));
-	for (i = 0; i < r->nset; i++) {
-		m = membership_by_id(srv, r->set[i]);
-		(void)strlcpy(s[i].node_id, r->set[i], sizeof(s[i].node_id));
-		membership_rpc(m, s[i].address, sizeof(s[i].address));
-		s[i].voter = true;
-		if (membership_is_self(srv, m)) {
-			self = true;
-			s[i].id = replica_id(srv->replica);
-			continue;
-		}
-		id = membership_ident(srv, r->set[i]);
-		if (id->told_ms == 0 || now - id->told_ms > FRESH_MS ||
-		    id->is.set != r->set_hash)
-			return;
-		s[i].id = id->is.raft_id;
-		if (id->is.servers > 0)
-			begun = id->is.cluster;
-	}
-	/*
-	 * A faster server may have begun with this same list.  If its log is
-	 * another it is an old one, which this server has to join.
-	 */
-	if (self && (begun == 0 ||
-	    begun == replica_first_cluster(s, r->nset)))
-		(void)replica_bootstrap(srv->replica, s, r->nset);
+	else if (r->only_founder_ms == 0)
+		boot_together(srv, &c);
 }

@@ -19,7 +19,6 @@
 #include "common/privsep/proc.h"
 
 #define RECOVER_MS 200	/* until the answer is sent */
-#define TOLD_MS 10000	/* what a server said of itself counts so long */
 #define SAME_ID_MINOR 10	/* the first 0.x that recovers as this one does */
 
 /* ---- recovery ---- */
@@ -47,16 +46,24 @@ what_is_left(struct server *srv, const struct replica_server *s)
 	    id->is.raft_id != s->id ? EMPTY : THERE;
 }
 
+struct disco_server
+recovery_position(const struct replica_stats *st)
+{
+	return (struct disco_server){ .last_index = st->data_index,
+	    .last_term = st->data_term };
+}
+
 /*
  * An old leader can have more entries, and still lack acknowledged writes.  So
- * the term decides first, if the peer reports it.
+ * the term decides first, if both servers report it.
  */
-static bool
-is_ahead(const struct disco_server *peer, const struct replica_stats *st)
+bool
+recovery_is_ahead(const struct disco_server *a, const struct disco_server *b)
 {
-	if (peer->last_term != 0 && peer->last_term != st->data_term)
-		return peer->last_term > st->data_term;
-	return peer->last_index > st->data_index;
+	if (a->last_term != 0 && b->last_term != 0 &&
+	    a->last_term != b->last_term)
+		return a->last_term > b->last_term;
+	return a->last_index > b->last_index;
 }
 
 /*
@@ -75,12 +82,14 @@ recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 	struct replica_server s[REPLICA_SERVERS_MAX], leader;
 	size_t i, n, voters = 0, there = 0;
 	struct replica_stats st;
+	struct disco_server own;
 	enum lost lost;
 	bool ahead = false;
 	char addr[80];
 
 	n = replica_servers(srv->replica, s, NELEM(s));
 	replica_stats(srv->replica, &st);
+	own = recovery_position(&st);
 	wb_printf(w, "This server's log ends at index %llu.\n",
 	    (unsigned long long)st.last_index);
 	for (i = 0; i < n; i++) {
@@ -88,8 +97,8 @@ recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 		membership_address(srv, &s[i], addr, sizeof(addr));
 		voters += s[i].voter;
 		there += s[i].voter && (lost == SELF || lost == THERE);
-		ahead = ahead || (lost == THERE && is_ahead(
-		    &membership_ident(srv, s[i].node_id)->is, &st));
+		ahead = ahead || (lost == THERE && recovery_is_ahead(
+		    &membership_ident(srv, s[i].node_id)->is, &own));
 		wb_printf(w, "%s  %s  %s  %s\n", s[i].node_id, addr,
 		    s[i].voter ? "voter" :
 		    membership_is_read_replica(srv, &s[i]) ? "read replica" :

@@ -1,0 +1,260 @@
+"""
+The driver of tests/fault/founding: founding.py FIRST ROUNDS OLD_PROGRAMS.
+
+The oracle reads only files: when each server began a log, which members gossipd
+listed at that time, and the cluster ID in raft/meta.
+"""
+import datetime
+import itertools
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import uuid
+
+from driver import ERRORS, HANGS_S, Connection, Failure, Node, awaited, shell
+
+TOP = pathlib.Path(os.environ["T"])
+NEW, OLD = os.environ["BIN"], sys.argv[3]
+LAG_S = 1       # for news to get from gossipd to catalogd
+STALE_S = 5     # for which a server may rely on another's response
+WATCH_S = 6     # how long servers that need not elect a leader are watched
+
+
+class Server(Node):
+    def __init__(self, name):
+        super().__init__(name)
+        self.dir = TOP / name
+        self.api = Connection(self, 5)
+        self.programs, self.expect, self.node_id = NEW, 0, ""
+
+    def start(self, join):
+        (self.dir / "consul.json").write_text(json.dumps({
+            "bootstrap_expect": self.expect, "node_id": self.node_id,
+            "retry_join": [other.address for other in join if other is not self], "retry_interval": "1s",
+            "autopilot": {"server_stabilization_time": "1s"}}))
+        shell("launch", self.name, self.programs)
+
+    def kill(self):
+        shell("crash_host", self.name)
+        self.api.close()
+
+    def erase(self):
+        self.kill()
+        for name in "data", "log", "run":
+            shutil.rmtree(self.dir / name, ignore_errors=True)
+
+    def signal(self, number):
+        for pid in subprocess.check_output(["ip", "netns", "pids", self.namespace]).split():
+            try:
+                os.kill(int(pid), number)
+            except ProcessLookupError:
+                pass
+
+    def ask(self, path):
+        """Returns None if the agent does not respond."""
+        try:
+            return self.get(path, "")
+        except ERRORS:
+            return None
+
+    def events(self, daemon, pattern):
+        """Returns the time and the first group of each matching line of a log."""
+        file = self.dir / "log" / (daemon + ".log")
+        lines = re.findall(r"(?m)^(\S+)Z .*?" + pattern, file.read_text() if file.exists() else "")
+        return [(datetime.datetime.fromisoformat(at + "+00:00").timestamp(), what) for at, what in lines]
+
+    def began(self):
+        """Returns the time at which it wrote a first entry, or None."""
+        found = self.events("catalogd", "raft: (bootstrapping a cluster|bootstrapped a single)")
+        return found[-1][0] if found else None
+
+    def cluster(self):
+        return (self.dir / "data/catalog/raft/meta").read_bytes()[32:40].strip(b"\0")
+
+    def listed(self, other, at):
+        """Returns true if it had listed the other server as alive for a while."""
+        started = max((t for t, _ in self.events("discod", "(starting): ") if t <= at), default=0)
+        news = [(t, what) for t, what in self.events("gossipd", "gossipd: member %s: (joined|failed)" % other)
+                if started <= t <= at]
+        return bool(news) and news[-1][1] == "joined" and news[-1][0] <= at - LAG_S
+
+
+HOSTS = [Server("node%d" % i) for i in range(1, 8)]
+EXISTING = Server("node8")
+
+
+def firewall(table, side, match):
+    """Drops these packets between the servers of the side and all other hosts."""
+    names = "{ %s }" % ", ".join(server.address for server in side)
+    rules = "".join("ip %s %s ip %s != %s %s drop; " % (a, names, b, names, match)
+                    for a, b in itertools.permutations(("saddr", "daddr")))
+    nft("add table bridge %s { chain c { type filter hook forward priority 0; %s}; }" % (table, rules))
+
+
+def nft(command):
+    subprocess.run(["nft", command], check=True)
+
+
+class Round:
+    def __init__(self, number):
+        self.rng = rng = random.Random("%s/%d" % (os.environ["SEED"], number))
+        self.name = "round %d" % number
+        self.new = HOSTS[:rng.randint(2, 7)]
+        self.existing = [EXISTING] if rng.random() < 0.3 else []
+        self.all = self.new + self.existing
+        self.plan = []
+        self.draw_servers()
+        for i in range(rng.randint(2, 6)):
+            rng.choice((self.draw_pause, self.draw_kill, self.draw_firewall, self.draw_firewall))(i)
+        if self.existing:
+            self.draw_firewall("late", self.existing, "tcp dport 8300")
+
+    def draw_servers(self):
+        rng = self.rng
+        numbers = [rng.randint(2, min(5, len(self.new)))]
+        if rng.random() < 0.3:
+            numbers += [numbers[0], rng.randint(0, len(self.new))]
+        mixed = OLD and rng.random() < 0.3
+        EXISTING.programs = rng.choice((NEW, OLD or NEW))
+        self.starts = dict(zip(self.new, sorted(rng.choice((0, rng.uniform(0, 4))) for _ in self.new)))
+        for i, server in enumerate(self.new):
+            server.expect = rng.choice(numbers)
+            server.node_id = str(uuid.UUID(int=rng.getrandbits(128)))
+            server.programs = OLD if mixed and i > 0 and rng.random() < 0.4 else NEW
+            join = rng.sample(self.new[:i], min(i, 1)) + self.existing
+            self.at(self.starts[server], "start %s" % server, server.start, join)
+
+    def at(self, when, what, function, *arguments):
+        self.plan.append((when, what, function, arguments))
+
+    def draw_pause(self, _):
+        server = self.rng.choice(self.new)
+        when = self.starts[server] + self.rng.uniform(0.2, 2)
+        self.at(when, "pause %s" % server, server.signal, signal.SIGSTOP)
+        self.at(when + self.rng.uniform(0.5, 4), "resume %s" % server, server.signal, signal.SIGCONT)
+
+    def draw_kill(self, _):
+        """The previous release is spared, because a restart may change its Raft ID."""
+        server = self.rng.choice([s for s in self.new if s.programs == NEW])
+        self.at(self.starts[server] + self.rng.uniform(0.2, 5), "kill and start %s" % server,
+                self.restart, server)
+
+    def draw_firewall(self, name, side=None, match=None):
+        rng = self.rng
+        when = -1 if side else rng.choice((-1, rng.uniform(0, 3)))
+        side = side or rng.sample(self.new, rng.randint(1, len(self.new) - 1))
+        match = match or rng.choice(("tcp dport 8300", "udp dport 8301"))
+        table = "fault_%s" % name
+        self.at(when, "drop %s of %s" % (match, side), firewall, table, side, match)
+        self.at(when + rng.uniform(4, 9), "open " + table, nft, "delete table bridge " + table)
+
+    def restart(self, server):
+        server.kill()
+        server.start(self.all)
+
+    def play(self):
+        shell("say", "%s: %s" % (self.name, ", ".join("%s expects %d%s" % (
+            s, s.expect, "" if s.programs == NEW else " (old)") for s in self.all)))
+        if self.existing:
+            shutil.rmtree(EXISTING.dir / "data", ignore_errors=True)
+            subprocess.run(["cp", "-a", TOP / "existing", EXISTING.dir / "data"], check=True)
+            EXISTING.start([])
+            awaited(EXISTING.get, "kv/old", "")
+        self.plan.sort(key=lambda step: step[0])
+        shell("say", "; ".join("%.1f %s" % step[:2] for step in self.plan))
+        began = time.monotonic()
+        for when, _, function, arguments in self.plan:
+            time.sleep(max(0, began + when - time.monotonic()))
+            function(*arguments)
+        for server in self.all[1:]:
+            awaited(server.put, "agent/join/" + self.all[0].address, "")
+
+    def second_logs(self):
+        """Returns each server that began a log, with each that has an earlier and different one."""
+        began = {s: s.began() for s in self.new if s.began() and s.cluster()}
+        began.update({s: 0 for s in self.existing})
+        return [(s, at, other, before) for (s, at), (other, before) in itertools.permutations(began.items(), 2)
+                if before <= at and s.cluster() != other.cluster()]
+
+    def violations(self):
+        return ["%s began a log beside that of %s" % (s, other) for s, at, other, before in self.second_logs()
+                if s.programs == NEW and s.listed(other, at) and
+                (at - before > STALE_S or (other.programs == NEW and other.listed(s, before)))]
+
+    def must_elect(self):
+        numbers = [s.expect for s in self.new if s.expect > 0]
+        return self.existing or (len(set(numbers)) == 1 and (len(numbers) == 1 or len(numbers) >= numbers[0]))
+
+    def has_leader(self):
+        leaders = {s.ask("status/leader") for s in self.all}
+        return len(leaders) == 1 and all(leaders) and all(s.ask("kv/old?stale") for s in self.all if self.existing)
+
+    def follow_doctor(self, restarted):
+        """The previous release keeps its first choice, so doctor advises to restart it."""
+        old = [s for s in self.new if s.programs != NEW and s not in restarted]
+        for finding in (old and self.new[0].ask("disco/conditions") or {}).get("Conditions", []):
+            for server in old:
+                if finding["Kind"] == "bootstrap-blocked" and "If %s runs disco" % server in finding["Fix"]:
+                    shell("say", "doctor advises to restart %s" % server)
+                    restarted.add(server)
+                    old.remove(server)
+                    self.restart(server)
+
+    def settle(self):
+        """Returns true as soon as all servers have one leader."""
+        end = time.monotonic() + (HANGS_S if self.must_elect() else WATCH_S)
+        restarted = set()
+        while not self.has_leader():
+            if time.monotonic() > end or self.second_logs():
+                return False
+            self.follow_doctor(restarted)
+            time.sleep(1)
+        return True
+
+    def judge(self):
+        """Returns true if the round has passed."""
+        elected, violations = self.settle(), self.violations()
+        shell("fail" if violations else "pass", "%s: %s" % (
+            self.name, "; ".join(violations) or "no server began a log beside one that it had to know"))
+        if self.second_logs():
+            shell("say", "there are two logs, so no common leader is expected")
+        elif self.must_elect():
+            shell("pass" if elected else "fail", self.name + ": all servers have one leader")
+            return elected and not violations
+        return not violations
+
+
+def save_existing_cluster():
+    """Its server later runs without bootstrap_expect, so gossip does not reveal its log."""
+    EXISTING.programs, EXISTING.expect, EXISTING.node_id = OLD or NEW, 1, str(uuid.UUID(int=2 ** 127))
+    EXISTING.start([])
+    awaited(EXISTING.put, "kv/old", "", b"data")
+    EXISTING.kill()
+    (EXISTING.dir / "data").rename(TOP / "existing")
+    EXISTING.expect = 0
+
+
+def main():
+    first, rounds = int(sys.argv[1]), int(sys.argv[2])
+    save_existing_cluster()
+    for number in range(first, first + rounds):
+        for server in HOSTS + [EXISTING]:
+            server.erase()
+        current = Round(number)
+        current.play()
+        if not current.judge():
+            return
+
+
+try:
+    main()
+except Failure as error:
+    shell("fail", error)
+shell("finish")
