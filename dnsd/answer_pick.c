@@ -439,7 +439,7 @@ common_bits(const struct prefix *caller, const struct inst *i)
 }
 
 /*
- * Writes the addresses of m candidates, under that owner.
+ * Writes the addresses of m candidates, of which the first has been drawn.
  *
  * glibc moves the address that shares the most leading bits with the caller's to
  * the front (RFC 3484, rule 9).  For a service in dns_config.spread, an address
@@ -449,7 +449,7 @@ void
 put_addresses(struct answering *a, const struct view *v,
     const struct owner *o, uint16_t qtype, size_t m, size_t max)
 {
-	const struct inst	*i;
+	const struct inst	*i = &v->inst[a->env->slots[0].order];
 	struct prefix		 caller;
 	size_t			 k, n = 0;
 	unsigned		 first_bits = 0;
@@ -457,11 +457,13 @@ put_addresses(struct answering *a, const struct view *v,
 
 	spread = v->spread && caller_address(a, qtype, &caller);
 	for (k = 0; k < m; k++) {
-		i = draw(a, v, k, m);
 		if (spread && k == 0)
 			first_bits = common_bits(&caller, i);
-		else if (spread && common_bits(&caller, i) > first_bits)
-			continue;
+		else {
+			i = draw(a, v, k, m);
+			if (spread && common_bits(&caller, i) > first_bits)
+				continue;
+		}
 		if (mark_seen(a, i->addr_id))
 			continue;
 		if (n == max) {
