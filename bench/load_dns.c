@@ -84,7 +84,7 @@ main(int argc, char **argv)
 		errx(1, "usage: load_dns CALLERS FIRST COUNT [SECONDS]");
 	first = strtoul(argv[2], NULL, 10);
 	if (argc == 5)
-		end_us = now_us() + strtoul(argv[4], NULL, 10) * 1000000;
+		end_us = now_us() + (uint64_t)(strtod(argv[4], NULL) * 1e6);
 	fd = connect_agent();
 	for (;; done++) {
 		while (sent - done < callers &&
