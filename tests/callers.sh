@@ -10,6 +10,7 @@ need go golang-go
 need javac default-jdk-headless
 
 CALLER_SOURCES=$PWD/tests/callers
+# shellcheck disable=SC2034 # for the test
 WEB_URL=http://web.service.consul:8080/
 
 # start_instances: runs "a", "b" and "canary" on node1 to node3, and sets CANARY_PID.
