@@ -17,6 +17,7 @@
 #include "common/base/util.h"
 #include "checkd/checks.h"
 #include "checkd/fast.h"
+#include "checkd/hurry.h"
 #include "checkd/listeners.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
@@ -61,6 +62,7 @@ struct check {
 	bool			 seen;
 	bool			 dialed;	/* in this run */
 	struct fast		 fast;
+	struct hurry		 hurry;
 	struct listener_watch	*watch;		/* or NULL */
 };
 RB_HEAD(check_tree, check);
@@ -224,8 +226,11 @@ on_listener_changed(void *arg)
 	struct checks	*cs = c->checks;
 	uint64_t	 now = ev_now(cs->ev);
 
+	if (!fast_listener_changed(&c->fast, now))
+		return;
+	hurry_yield(&c->hurry);
 	/* A running check is not scheduled, and gets its extra run afterwards. */
-	if (fast_listener_changed(&c->fast, now) && c->sched.slot != 0) {
+	if (c->sched.slot != 0) {
 		sched_advance(&cs->sched, &c->sched, now);
 		arm(cs);
 	}
@@ -298,6 +303,17 @@ report(struct check *c, const char *status, const char *output)
 	str_set(&c->last.output, output);
 	c->last.latency = c->latency_ns;
 	outbox_add(cs->prober->outbox, &c->result);
+}
+
+/* A restart needs to know of a run even if the status stays as it is. */
+static void
+report_to_restart(struct check *c)
+{
+	if (c->last.awaited_ms == c->hurry.succeeded)
+		return;
+	c->last.awaited_ms = c->hurry.succeeded;
+	if (!str_empty(c->last.id))
+		outbox_add(c->checks->prober->outbox, &c->result);
 }
 
 static void
@@ -380,15 +396,13 @@ repeat_early(struct check *c, uint64_t now)
 }
 
 static void
-on_result(const char *status, const char *output, void *arg)
+apply_result(struct check *c, const char *status, const char *output,
+    uint64_t now)
 {
-	struct check	*c = arg;
 	struct checks	*cs = c->checks;
 	const char	*reached = NULL;
-	uint64_t	 now = ev_now(cs->ev);
 	bool		 repeat = timed_out_early(c, status, now);
 
-	release_slot(c);
 	sched_done(&cs->sched, &c->sched, now);
 	if (repeat) {
 		repeat_early(c, now);
@@ -406,6 +420,26 @@ on_result(const char *status, const char *output, void *arg)
 		    c->def.id, status);
 	sched_advance(&cs->sched, &c->sched,
 	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
+}
+
+static void
+on_result(const char *status, const char *output, void *arg)
+{
+	struct check	*c = arg;
+	struct checks	*cs = c->checks;
+	uint64_t	 now = ev_now(cs->ev);
+	bool		 success = status != NULL && strcmp(status, critical) != 0;
+	bool		 ignored;
+
+	release_slot(c);
+	ignored = hurry_run_ended(&c->hurry, &cs->sched, &c->sched, success, now);
+	/* This comes first, so that no new status carries an earlier success. */
+	report_to_restart(c);
+	if (!ignored)
+		apply_result(c, status, output, now);
+	else if (status != NULL)
+		count(c, status);
+	hurry_schedule(&c->hurry, &cs->sched, &c->sched, now);
 	arm(cs);
 }
 
@@ -422,6 +456,7 @@ on_start(void *arg)
 	    probe_timeout_ms(&c->def) * 19 / 20;
 	c->dialed = false;
 	fast_run_began(&c->fast);
+	hurry_run_began(&c->hurry);
 	c->probe = probe_start(c->checks->prober, &c->def, on_result, c);
 }
 
@@ -452,6 +487,7 @@ same_check(const struct msg_check *a, const struct msg_check *b)
 
 	x.status = y.status = NULL;
 	x.counted_from = y.counted_from = NULL;
+	x.awaited_ms = y.awaited_ms = 0;
 	x.failing = y.failing = false;
 	x.unconfirmed = y.unconfirmed = false;
 	x.needs_agent = y.needs_agent = false;
@@ -469,6 +505,16 @@ confirm_restored(struct checks *cs, struct check *c)
 	c->restored_ms = c->sched.due_ms;
 	c->early = true;
 	c->settling = !str_equal(c->def.status, critical);
+}
+
+static void
+set_awaited(struct check *c, uint64_t awaited_ms)
+{
+	struct checks	*cs = c->checks;
+
+	hurry_set(&c->hurry, awaited_ms, ev_now(cs->ev));
+	hurry_schedule(&c->hurry, &cs->sched, &c->sched, ev_now(cs->ev));
+	arm(cs);
 }
 
 static void
@@ -498,7 +544,7 @@ check_new(struct checks *cs, struct msg_check *def)
 	if ((cs->fast && fast_init(&c->fast, &c->def, ev_now(cs->ev))) ||
 	    c->def.unconfirmed)
 		confirm_restored(cs, c);
-	arm(cs);
+	set_awaited(c, c->def.awaited_ms);
 }
 
 void
@@ -511,6 +557,7 @@ checks_set(struct checks *cs, struct msg_check *def)
 	c = check_find(cs, def->id);
 	if (c != NULL && same_check(&c->def, def)) {
 		c->seen = true;
+		set_awaited(c, def->awaited_ms);
 		if (!str_empty(c->last.id))
 			outbox_add(cs->prober->outbox, &c->result);
 		return;

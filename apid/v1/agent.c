@@ -501,12 +501,16 @@ maintenance_params(struct request *r, struct agent_maintenance *q)
 {
 	const char	*enable = params_get(&r->params, "enable");
 	const char	*lasts = params_get(&r->params, "for");
+	const bool	 restart = params_get(&r->params, "restart") != NULL;
 
 	if (enable == NULL) {
 		reply_text(r, 400, "Missing value for enable");
 		return -1;
 	}
-	if (bool_parse(enable, &q->enable) == -1) {
+	/* An older agent refuses this value, but would ignore a parameter. */
+	q->until_healthy = restart && q->service_id != NULL &&
+	    strcmp(enable, "until-healthy") == 0;
+	if (!q->until_healthy && bool_parse(enable, &q->enable) == -1) {
 		reply_text(r, 400, "Invalid value for enable: \"%s\"", enable);
 		return -1;
 	}
@@ -516,8 +520,8 @@ maintenance_params(struct request *r, struct agent_maintenance *q)
 		    "positive duration such as 30m", lasts);
 		return -1;
 	}
-	str_set(&q->reason, params_get(&r->params, "restart") != NULL ?
-	    RESTART_NOTES : params_get(&r->params, "reason"));
+	str_set(&q->reason, restart ? RESTART_NOTES :
+	    params_get(&r->params, "reason"));
 	return 0;
 }
 

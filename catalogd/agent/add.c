@@ -149,6 +149,7 @@ agent_check_add(struct agent *a, struct new_check *n, uint64_t now)
 			/* Any token may take the ID of a deleted check. */
 			agent_past_free(c);
 			c->updated_ms = 0;
+			c->succeeded = false;
 			agent_untold_set(&c->untold, NULL, now);
 		}
 		if (c->source == AGENT_REMOTE && n->source == AGENT_FILE)

@@ -101,6 +101,7 @@ struct local_service {
 	struct bytes		 check_paths, listed_headers;
 	bool			 exposes_nothing;
 	bool			 defaults_wanted;	/* it has a query */
+	uint64_t		 awaited_ms;	/* see restart.h; 0: it is not */
 	char			*not_shared;	/* why it stayed local, or NULL */
 	/* What shared_copies.c knows about its callers.  It is not stored. */
 	bool			 called_from_host, called_from_afar;
@@ -156,6 +157,7 @@ struct local_check {
 	struct own_alias	*evaluation;	/* only during an update */
 	bool			 found;		/* its status was found: by a
 						   run, by alias.c, or told */
+	bool			 succeeded;	/* since the service's awaited_ms */
 	bool			 unconfirmed;	/* Its status is from disk. */
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
@@ -257,6 +259,7 @@ struct agent {
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
 	bool			 exposes_checks, exposed_stale;	/* See exposed.h. */
+	bool			 restarts_stale;	/* See restart.h. */
 	bool			 had_gateway;	/* since it was started */
 	struct ports		*ports;		/* see agent_ports.h */
 	struct reserved_ids	*reserved_ids;

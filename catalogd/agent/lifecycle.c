@@ -16,6 +16,7 @@
 #include "catalogd/agent/remembered.h"
 #include "catalogd/agent/remove.h"
 #include "catalogd/agent/reserved_ids.h"
+#include "catalogd/agent/restart.h"
 #include "catalogd/agent/touch.h"
 #include "catalogd/ports/ports.h"
 #include "common/schema/walk.h"
@@ -126,6 +127,7 @@ agent_result(struct agent *a, const struct msg_result *r, uint64_t now)
 	    !check_status_valid(r->status))
 		return;
 	agent_set_state(a, c, r->status, str_or(r->output, ""), now);
+	restart_note_result(a, c, r);
 	alias_update_stale(a, now);
 }
 
@@ -159,6 +161,7 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	agent_set_state(a, c, u->status, output, now);
 	agent_ttl_start(a, c, true, now);
 	c->updated_ms = now;
+	restart_note_update(a, c);
 	free(output);
 	alias_update_stale(a, now);
 	return 0;
@@ -212,6 +215,7 @@ agent_run(struct agent *a, uint64_t now)
 	if (now >= a->reap_at)
 		reap(a, now);
 	agent_expose_checks(a);
+	restart_review(a, now);
 	while ((c = agent_check_first_due(a)) != NULL &&
 	    c->due_at <= now)
 		run_deadlines(a, c, now);

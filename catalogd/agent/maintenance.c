@@ -9,6 +9,7 @@
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/maintenance.h"
 #include "catalogd/agent/remove.h"
+#include "catalogd/agent/restart.h"
 #include "common/base/duration.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
@@ -120,6 +121,14 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		return def_error(err, CALL_INVALID, "the service's ID is too "
 		    "long for maintenance mode (limit: %zu bytes)",
 		    LIMITS_NAME_MAX - strlen(SERVICE_MAINTENANCE));
+	if (s != NULL && m->until_healthy) {
+		if (!a->staging)
+			restart_await(a, s, now);
+		return 0;
+	}
+	/* The wait of one restart must not end the maintenance of the next. */
+	if (s != NULL && !a->staging)
+		restart_cancel(a, s);
 	if (s != NULL)
 		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
 	else

@@ -74,6 +74,8 @@ needs_agent(struct agent *a, const struct local_check *c, const char *target)
 static void
 probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 {
+	const struct local_service *s = agent_service_find(a, c->chk.service_id);
+
 	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
 	    a->cat.check_output_max_size, m);
 	agent_exposed_reroute(c, m);
@@ -83,6 +85,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 	m->trusted = m->from_file = c->source == AGENT_FILE;
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
 	    HEALTH_PASSING) != 0;
+	m->awaited_ms = s == NULL ? 0 : s->awaited_ms;
 	m->unconfirmed = c->unconfirmed;
 	m->needs_agent = c->unconfirmed &&
 	    needs_agent(a, c, str_or(m->target, ""));

@@ -53,6 +53,7 @@ agent_service_drop(struct agent *a, struct local_service *s)
 		reserved_ids_add(a->reserved_ids, ID_OF_SERVICE, s->svc.id,
 		    s->svc.service);
 	admission_end(a, &s->admission);
+	s->awaited_ms = 0;
 	s->deleted = true;
 	agent_service_touch(a, s);
 }

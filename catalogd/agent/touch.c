@@ -20,6 +20,17 @@ agent_service_touch(struct agent *a, struct local_service *s)
 }
 
 void
+agent_restart_changed(struct agent *a, const char *service_id)
+{
+	const struct local_service	*s = agent_service_find(a, service_id);
+
+	if (s == NULL || s->awaited_ms == 0)
+		return;
+	a->restarts_stale = true;
+	agent_wake_by(a, 0);
+}
+
+void
 agent_check_touch(struct agent *a, struct local_check *c)
 {
 	agent_check_set_live(a, c, !c->deleted);
@@ -30,6 +41,7 @@ agent_check_touch(struct agent *a, struct local_check *c)
 		str_set(&c->by, a->by);
 	c->gen = ++a->gen;
 	alias_check_changed(a, c);
+	agent_restart_changed(a, c->chk.service_id);
 	a->ops.changed(a->ops.arg);
 }
 

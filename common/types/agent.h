@@ -80,7 +80,9 @@ SCHEMA_DECLARE(agent_update, AGENT_UPDATE)
 	F(T, STR, , service_id, "ServiceID", 0, NULL) /* "": the node */ \
 	F(T, BOOL, , enable, "Enable", 0, NULL)				\
 	F(T, STR, , reason, "Reason", 0, NULL)				\
-	F(T, DUR, , lasts, "For", S_OPT, NULL) /* 0: until it is ended */
+	F(T, DUR, , lasts, "For", S_OPT, NULL) /* 0: until it is ended */ \
+	/* The agent ends it later; see catalogd/agent/restart.h. */	\
+	F(T, BOOL, , until_healthy, "UntilHealthy", S_OPT, NULL)
 SCHEMA_DECLARE(agent_maintenance, AGENT_MAINTENANCE)
 
 /* Agent.Token: one of the agent's own tokens ("default"), "" takes it away. */

@@ -362,6 +362,8 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, BOOL, , unconfirmed, "unconfirmed", S_OPT, NULL)		\
 	/* That run can fail because the agent is still starting. */	\
 	F(T, BOOL, , needs_agent, "needs_agent", S_OPT, NULL)		\
+	/* Since when a restart awaits a success, by catalogd's clock. */ \
+	F(T, UINT, , awaited_ms, "awaited", S_OPT, NULL)		\
 	F(T, BOOL, , failing, "failing", S_OPT, NULL) /* found so by a run:
 					look at it first */
 SCHEMA_DECLARE(msg_check, MSG_CHECK)
@@ -370,6 +372,8 @@ SCHEMA_DECLARE(msg_check, MSG_CHECK)
 	F(T, STR, , id, "id", 0, NULL)					\
 	F(T, STR, , status, "status", 0, NULL)	/* after thresholds */	\
 	F(T, STR, , output, "output", 0, NULL)				\
+	/* If the last run succeeded, the check's awaited_ms when it began. */ \
+	F(T, UINT, , awaited_ms, "awaited", S_OPT, NULL)		\
 	F(T, DUR, , latency, "latency", 0, NULL)
 SCHEMA_DECLARE(msg_result, MSG_RESULT)
 

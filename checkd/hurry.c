@@ -1,0 +1,72 @@
+/*
+ * The extra runs during a planned restart; see hurry.h.
+ */
+#include "checkd/hurry.h"
+
+#define PAUSE_MIN_MS	200
+#define BACKOFF		10	/* The pause grows by this part of the wait. */
+
+/* Another rule may have moved the run forward again, which makes it its own. */
+static bool
+is_extra(const struct hurry *h, const struct sched_entry *e)
+{
+	return h->extra_ms != 0 && h->extra_ms == e->due_ms;
+}
+
+void
+hurry_set(struct hurry *h, uint64_t wait, uint64_t now)
+{
+	if (wait != h->wait)
+		h->since_ms = now;
+	h->wait = wait;
+}
+
+void
+hurry_schedule(struct hurry *h, struct sched *s, struct sched_entry *e,
+    uint64_t now)
+{
+	/* The least pause also holds for a caller that begins wait after wait. */
+	uint64_t	at = h->ended_ms + PAUSE_MIN_MS;
+
+	if (h->wait == 0 || h->succeeded == h->wait || e->slot == 0)
+		return;
+	if (h->ended_ms > h->since_ms)
+		at += (h->ended_ms - h->since_ms) / BACKOFF;
+	if (at < now)
+		at = now;
+	if (at >= e->due_ms)
+		return;
+	if (!is_extra(h, e))
+		h->displaced_ms = e->due_ms;
+	h->extra_ms = at;
+	sched_advance(s, e, at);
+}
+
+void
+hurry_yield(struct hurry *h)
+{
+	h->extra_ms = 0;
+}
+
+void
+hurry_run_began(struct hurry *h)
+{
+	h->run_wait = h->wait;
+}
+
+bool
+hurry_run_ended(struct hurry *h, struct sched *s, struct sched_entry *e,
+    bool success, uint64_t now)
+{
+	const bool	ignored = !success && is_extra(h, e);
+
+	h->succeeded = success ? h->run_wait : 0;
+	h->ended_ms = now;
+	h->extra_ms = 0;
+	if (ignored) {
+		/* As if it had taken no time, so that it skips no regular run. */
+		sched_done(s, e, e->due_ms);
+		sched_advance(s, e, h->displaced_ms);
+	}
+	return ignored;
+}
