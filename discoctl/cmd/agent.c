@@ -13,6 +13,7 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/socket.h"
 
 #define NO_WAIT	INT64_MIN
 
@@ -312,7 +313,8 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		  "node.", NULL },
 		{ "wait", OPT_DUR, &wait, "<duration>",
 		  "With -disable, first wait up to this long until each check "
-		  "of the service has succeeded again.", NULL },
+		  "of the service has succeeded again. With -restart, the "
+		  "agent continues to wait after that time.", NULL },
 		{ 0 }
 	};
 	int			 rc;
@@ -341,7 +343,9 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 	}
 	if (!enable && !disable)
 		return maint_show(c);
-	if (wait != NO_WAIT && maint_wait(c, service, wait) == -1)
+	if (wait == NO_WAIT && restart)
+		socket_override_environment(c);
+	if (wait != NO_WAIT && maint_wait(c, service, wait, restart) == -1)
 		return 1;
 	return maint_set(c, service, enable, reason, lasts, restart);
 }

@@ -1,7 +1,11 @@
 /*
  * The wait for a service to become healthy; see maint_wait.h.
  */
+#include <bsd/stdlib.h>
 #include <bsd/string.h>
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -16,13 +20,26 @@
 #define POLL_US		100000
 #define GRACE_NS	(3 * NS_PER_S)	/* for the last response */
 
+/* The request that makes the agent wait too. */
+enum handover {
+	HANDOVER_DUE,
+	HANDOVER_ACCEPTED,
+	HANDOVER_REFUSED	/* The agent is too old, or has denied it. */
+};
+
 struct health_wait {
 	struct ctl	*ctl;
+	struct target	 given;		/* by the options and the environment */
 	const char	*service_id;
 	uint64_t	 began_ns;
 	int64_t		 limit_ns;
 	char		*check_id;	/* the one that is awaited, or NULL */
+	bool		 restart;
+	enum handover	 handover;	/* only for a restart */
+	pid_t		 main_pid;	/* of the application, or 0 */
+	bool		 exited;	/* That process has ended the wait. */
 	char		 obstacle[1024];
+	char		*announced;	/* the last obstacle that was printed */
 };
 
 static int64_t
@@ -31,12 +48,22 @@ elapsed_ns(const struct health_wait *w)
 	return (int64_t)(ev_hrtime() - w->began_ns);
 }
 
+/* Returns the time left, which is none once the application has exited. */
+static int64_t
+left_ns(struct health_wait *w)
+{
+	if (w->main_pid != 0 && !w->exited && kill(w->main_pid, 0) == -1 &&
+	    errno == ESRCH) {
+		w->exited = true;
+		w->limit_ns = elapsed_ns(w);
+	}
+	return w->limit_ns - elapsed_ns(w);
+}
+
 static bool
 is_overdue(void *arg)
 {
-	const struct health_wait *w = arg;
-
-	return elapsed_ns(w) - GRACE_NS > w->limit_ns;
+	return left_ns(arg) < -GRACE_NS;
 }
 
 /* Returns the first row of a list, or NULL.  The caller frees the response. */
@@ -49,7 +76,11 @@ get_rows(struct health_wait *w, const char *path, struct answer *response)
 	else if (response->status != 200)
 		snprintf(w->obstacle, sizeof(w->obstacle), "the agent responds "
 		    "with status %ld (%s)", response->status, response->body);
-	return response->json == NULL ? NULL : response->json->child;
+	if (response->json != NULL)
+		return response->json->child;
+	/* An agent that restarts forgets its wait. */
+	w->handover = HANDOVER_DUE;
+	return NULL;
 }
 
 static bool
@@ -82,7 +113,7 @@ check_obstacle(const struct json *check, int64_t max_age_ns)
 		return "is critical";
 	if (str_equal(text_of(check, "LastFound"), HEALTH_CRITICAL))
 		return "failed in its last run";
-	if (str_equal(type, "alias"))
+	if (str_equal(type, "alias") || str_equal(type, "container"))
 		return NULL;
 	if (dur_parse(text_of(check, "ResultAge"), &age_ns) == -1)
 		return "runs on an agent that is too old for -wait";
@@ -131,42 +162,128 @@ checks_are_ready(struct health_wait *w)
 	return ready;
 }
 
+/* An agent that is starting may not have had its socket yet. */
+static void
+choose_address(struct health_wait *w)
+{
+	w->ctl->target = w->given;
+	w->ctl->target.abandoned = is_overdue;
+	w->ctl->target.arg = w;
+	w->handover = HANDOVER_DUE;
+	socket_forget(w->ctl);
+	if (w->restart)
+		socket_override_environment(w->ctl);
+}
+
+static void
+hand_over(struct health_wait *w)
+{
+	struct answer	 response;
+	char		*path, *id = escape(w->service_id);
+
+	/* The agent may have started since the command last chose its address. */
+	choose_address(w);
+	xasprintf(&path, "/v1/agent/service/maintenance/%s"
+	    "?enable=until-healthy&restart=true", id);
+	if (request_any(w->ctl, "PUT", path, NULL, NULL, &response) == 0) {
+		if (response.status == 200)
+			w->handover = HANDOVER_ACCEPTED;
+		else if (response.status == 400 || response.status == 403)
+			w->handover = HANDOVER_REFUSED;
+	}
+	answer_free(&response);
+	free(path);
+	free(id);
+}
+
+/* A wrong ID or a stopped agent would otherwise look like a slow start. */
+static void
+announce_obstacle(struct health_wait *w)
+{
+	if (str_equal(w->announced, w->obstacle) || left_ns(w) <= 0)
+		return;
+	str_set(&w->announced, w->obstacle);
+	fprintf(stderr, "Waiting for service \"%s\": %s\n", w->service_id,
+	    w->obstacle);
+}
+
 static bool
 is_ready(struct health_wait *w)
 {
+	const bool due = w->restart && w->handover == HANDOVER_DUE;
+
+	if (due)
+		str_set(&w->check_id, NULL);
 	if (w->check_id != NULL && !checks_are_ready(w))
 		return false;
-	if (is_registered(w))
-		return checks_are_ready(w);
-	/* An agent that is starting may not have had its socket yet. */
-	socket_forget(w->ctl);
-	return false;
+	if (!is_registered(w)) {
+		announce_obstacle(w);
+		choose_address(w);
+		return false;
+	}
+	if (due)
+		hand_over(w);
+	return checks_are_ready(w);
+}
+
+static void
+print_failure(const struct health_wait *w)
+{
+	const bool	 continues = w->handover == HANDOVER_ACCEPTED;
+	char		 limit[32];
+
+	fprintf(stderr, "Service \"%s\" is not ready ", w->service_id);
+	if (w->exited)
+		fprintf(stderr, "and its process %ld has exited",
+		    (long)w->main_pid);
+	else
+		fprintf(stderr, "after %s", dur_format(w->limit_ns, limit,
+		    sizeof(limit)));
+	fprintf(stderr, "%s: %s\n", continues ? "" :
+	    ", so its maintenance was not ended", w->obstacle);
+	if (continues)
+		fprintf(stderr, "The agent will end the restart's maintenance "
+		    "when the checks pass.\n");
+}
+
+/* Each request would report an unreadable token file again. */
+static bool
+can_read_token(const struct target *t)
+{
+	char	*token = NULL;
+
+	if (!str_empty(t->token_file) &&
+	    (token = token_of_file(t->token_file)) == NULL)
+		return false;
+	free(token);
+	return true;
 }
 
 int
-maint_wait(struct ctl *c, const char *service_id, int64_t limit_ns)
+maint_wait(struct ctl *c, const char *service_id, int64_t limit_ns,
+    bool restart)
 {
-	struct health_wait	 w = { .ctl = c, .service_id = service_id,
+	struct health_wait	 w = { .ctl = c, .given = c->target,
+				    .service_id = service_id,
 				    .began_ns = ev_hrtime(),
-				    .limit_ns = limit_ns };
-	const struct target	 given = c->target;
-	char			 limit[32], *token = NULL;
-	bool			 ready;
+				    .limit_ns = limit_ns, .restart = restart };
+	bool			 ready = false;
 
-	/* Each request would report this error again. */
-	if (!str_empty(given.token_file) &&
-	    (token = token_of_file(given.token_file)) == NULL)
-		return -1;
-	free(token);
-	c->target.abandoned = is_overdue;
-	c->target.arg = &w;
-	while (!(ready = is_ready(&w)) && elapsed_ns(&w) < limit_ns)
+	/* systemd sets this variable for the commands of a unit. */
+	if (restart)
+		w.main_pid = (pid_t)strtonum(str_or(getenv("MAINPID"), ""), 1,
+		    INT_MAX, NULL);
+	choose_address(&w);
+	while (can_read_token(&c->target) && !(ready = is_ready(&w))) {
+		if (left_ns(&w) <= 0) {
+			print_failure(&w);
+			break;
+		}
 		usleep(POLL_US);
-	c->target = given;
+	}
+	c->target.abandoned = NULL;
+	c->target.arg = NULL;
 	free(w.check_id);
-	if (!ready)
-		fprintf(stderr, "Service \"%s\" is not ready after %s, so its "
-		    "maintenance was not ended: %s\n", service_id,
-		    dur_format(limit_ns, limit, sizeof(limit)), w.obstacle);
+	free(w.announced);
 	return ready ? 0 : -1;
 }

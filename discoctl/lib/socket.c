@@ -1,6 +1,7 @@
 /*
  * The choice between the agent's Unix socket and its HTTP port: see socket.h.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -162,6 +163,61 @@ socket_switch(struct ctl *c)
 		c->target.token = c->target.token_file = NULL;
 	}
 	return same;
+}
+
+static bool
+is_option(const char *value, const char *variable)
+{
+	return value != NULL && value != getenv(variable);
+}
+
+/* Returns the socket that may lead to the target's agent, or NULL. */
+static const char *
+socket_of_target(const struct target *t)
+{
+	const struct consul_agent *agent;
+
+	if (t->addr != NULL && strncmp(t->addr, "unix://", 7) == 0)
+		return t->addr;
+	if (is_option(t->addr, "CONSUL_HTTP_ADDR"))
+		return NULL;
+	agent = installation_agent();
+	return agent != NULL ? agent->address : "unix://" DEFAULT_SOCKET;
+}
+
+static bool
+administers_target(struct ctl *c, const char *socket_addr)
+{
+	struct answer	 sock, target = { 0 };
+	const char	*scope;
+	bool		 same;
+
+	query_caller(c, socket_addr, &sock);
+	scope = text_of(sock.json, "Administers");
+	if (strcmp(scope, "cluster") == 0 || strcmp(scope, "agent") == 0)
+		query_caller(c, c->target.addr, &target);
+	same = target.json != NULL && strcmp(text_of(sock.json, "Instance"),
+	    text_of(target.json, "Instance")) == 0;
+	answer_free(&target);
+	answer_free(&sock);
+	return same;
+}
+
+void
+socket_override_environment(struct ctl *c)
+{
+	struct target	*t = &c->target;
+	const char	*addr;
+
+	if (is_option(t->token_file, "CONSUL_HTTP_TOKEN_FILE"))
+		return;
+	if (is_option(t->token, "CONSUL_HTTP_TOKEN"))
+		t->token_file = NULL;
+	else if ((addr = socket_of_target(t)) != NULL &&
+	    administers_target(c, addr)) {
+		t->addr = addr;
+		t->token = t->token_file = NULL;
+	}
 }
 
 bool

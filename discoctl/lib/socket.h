@@ -43,6 +43,13 @@ void socket_forget(struct ctl *);
  * and changes nothing, unless the socket leads to the same agent as before.
  */
 bool socket_switch(struct ctl *);
+/*
+ * Sends all further requests to the socket, without a token, if the caller
+ * administers the same agent there.  It is for a command that inherits an
+ * application's environment, so it overrides the variables but no option.
+ * The address is valid until socket_forget().
+ */
+void socket_override_environment(struct ctl *);
 /* Returns true if the agent is on this host, so that it has our loopback. */
 bool target_is_local(const struct target *);
 
