@@ -10,6 +10,7 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/exposed.h"
 #include "catalogd/agent/lost.h"
+#include "catalogd/agent/restart.h"
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_mesh.h"
@@ -145,6 +146,11 @@ check_maintenance(const struct catalogd *c)
 			    CONDITION_SERVICE_IN_MAINTENANCE, k->chk.service_id,
 			    "No end time is set. The reason is: %s",
 			    str_or(k->chk.notes, ""));
+		else if (restart_is_stranded(c->agent, k))
+			condition_set(CONDITION_RESTART_UNFINISHED,
+			    k->chk.service_id, "No check of the instance is "
+			    "critical, and the agent has no request to end the "
+			    "maintenance before it expires.");
 }
 
 static void

@@ -42,6 +42,7 @@
 	"docs/guides/migrate-from-consul.md#if-doctor-reports-import-doubts"
 #define PAGE_RECOVERY_RETRY \
 	"docs/guides/recovery.md#if-the-recovery-gives-no-leader"
+#define PAGE_RESTART	"docs/guides/restart.md"
 #define PAGE_LEASES	"docs/guides/services.md#use-a-lease"
 #define PAGE_NO_AGENT	"docs/guides/services.md#register-without-a-local-agent"
 #define PAGE_LIMITS	"docs/reference/limits.md"
