@@ -4,7 +4,7 @@
  * critical, and each has succeeded in a later run or TTL update.  The status is
  * not enough for that, because it can be that of the previous process.
  *
- * The wait is not stored.  An agent that starts cannot tell whether the
+ * The wait is not stored.  An agent that starts cannot know whether the
  * application is about to stop or has started, so it leaves the maintenance on.
  */
 #ifndef CATALOGD_AGENT_RESTART_H
@@ -12,7 +12,7 @@
 
 #include "catalogd/agent/agent.h"
 
-/* Begins the wait anew, and asks checkd for extra runs. */
+/* Begins a new wait, and asks checkd for extra runs. */
 void restart_await(struct agent *, struct local_service *, uint64_t now);
 /* Ends the wait, if there is one, and leaves the maintenance as it is. */
 void restart_cancel(struct agent *, struct local_service *);
