@@ -315,8 +315,8 @@ lock_pid_file(struct parent *p)
 	}
 	(void)snprintf(text, sizeof(text), "%ld\n", (long)getpid());
 	/*
-	 * Consul does not lock its pid file, so it may still run.  An agent that
-	 * restarts itself finds its own pid.
+	 * Consul does not lock its pid file, so it may still run.  An agent
+	 * that restarts itself finds its own pid.
 	 */
 	if (existed && strcmp(old, text) != 0)
 		p->old_pid = xstrdup(old);

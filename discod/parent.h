@@ -115,8 +115,8 @@ struct parent {
 	bool			 run_made;	/* remove run_dir at the end */
 	char			*pid_path;
 	int			 pid_fd;	/* locked, or -1 */
-	char			*old_pid;	/* the file's earlier text, until
-						   the agent is up; or NULL */
+	char			*old_pid;	/* the file's earlier text,
+						   until the agent is up */
 	int			 data_fd;	/* locked, or -1 */
 
 	/* listen.c */

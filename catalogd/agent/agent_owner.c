@@ -190,8 +190,8 @@ agent_admit_check(struct agent *a, const struct acl *acl,
     const struct health_check *chk, const struct node_service *svc,
     const struct check_def *def, struct agent_error *err)
 {
-	const struct local_check	*old = agent_check_find(a, chk->check_id);
-	struct quota_copies		 copies = { 0 };
+	const struct local_check *old = agent_check_find(a, chk->check_id);
+	struct quota_copies	  copies = { 0 };
 
 	if (!acl_is_manager(acl))
 		return admit_checks(a, acl, agent_owner_of(svc),
@@ -203,8 +203,8 @@ agent_admit_check(struct agent *a, const struct acl *acl,
 		return 0;
 	return def_error(err, CALL_INVALID, "cannot add a check to the service "
 	    "\"%s\": the copies of the service's tags in each check would "
-	    "exceed the limit of %u tags and %u bytes; use fewer checks or tags",
-	    svc->id, QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
+	    "exceed the limit of %u tags and %u bytes; use fewer checks or "
+	    "tags", svc->id, QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
 }
 
 int

@@ -330,7 +330,7 @@ prepare_claim(struct ports *all, struct claim *claim,
 		continue_claim(claim, other, acl != NULL);
 	for (other = NULL; (other = next_on_port(all, claim, other)) != NULL;)
 		continue_claim(claim, other, acl != NULL);
-	/* A claim that continues is no arrival, so the record stays the same. */
+	/* A continued claim is no arrival, so the record does not change. */
 	if (facts->since > all->arrivals)
 		all->arrivals = facts->since;
 	if (facts->trusted) {

@@ -68,10 +68,10 @@ hint_if_token_rejected(const struct why_facts *f, struct why *w,
 	    !is_token_rejected(unsynced))
 		return;
 	if (is_deregistration(unsynced))
-		why_hint(w, "The agent finishes the deregistration when its own "
-		    "token may write its node. Run \"discoctl acl token create "
-		    "-node-identity %s:DATACENTER\" on a server, and then "
-		    "\"discoctl acl set-agent-token agent SECRET\" on %s.",
+		why_hint(w, "The agent finishes the deregistration when its "
+		    "own token may write its node. Run \"discoctl acl token "
+		    "create -node-identity %s:DATACENTER\" on a server, and "
+		    "then \"discoctl acl set-agent-token agent SECRET\" on %s.",
 		    f->node, f->node);
 	else
 		hint_service_token(f, w, text_of(unsynced, "ID"));

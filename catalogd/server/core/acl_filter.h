@@ -34,8 +34,8 @@ bool rows_may_see(const struct acl *, const struct schema *, const void *row);
 /* Returns true if acl may read the node, or is NULL. */
 bool rows_node_visible(const struct acl *, const struct node *);
 /*
- * Returns the first spelling of a service that an instance has and acl may read,
- * or NULL.  It belongs to the store.  A NULL acl may read everything.
+ * Returns the first spelling of a service that an instance has and acl may
+ * read, or NULL.  It belongs to the store.  A NULL acl may read everything.
  */
 const char *rows_visible_spelling(const struct acl *, const struct store *,
     const char *service);

@@ -1,8 +1,8 @@
 /*
  * Catalog.ListServices: the names of all services, each with the tags that any of
  * its instances has.  A filter is asked of each instance before that, as in later
- * versions of Consul; 1.8 ignores it.  Each exact spelling of a name has its own
- * entry, tags and ACL decision.
+ * versions of Consul; 1.8 ignores it.  Each exact spelling of a name has its
+ * own entry, tags and ACL decision.
  */
 #include <stdlib.h>
 #include <string.h>
