@@ -25,6 +25,13 @@ NEW, OLD = os.environ["BIN"], sys.argv[3]
 LAG_S = 1       # for news to get from gossipd to catalogd
 STALE_S = 5     # for which a server may rely on another's response
 WATCH_S = 6     # how long servers that need not elect a leader are watched
+TOKEN, MANAGEMENT = str(uuid.UUID(int=1)), str(uuid.UUID(int=2))
+SECURE = {
+    "ca_file": str(TOP / "certs/ca.pem"), "cert_file": str(TOP / "certs/server.pem"),
+    "key_file": str(TOP / "certs/server.key"), "verify_incoming": True, "verify_outgoing": True,
+    "verify_server_hostname": True, "encrypt": "A" * 43 + "=",
+    "acl": {"enabled": True, "default_policy": "deny",
+            "tokens": {"master": MANAGEMENT, "agent": MANAGEMENT, "agent_master": TOKEN}}}
 
 
 class Server(Node):
@@ -32,13 +39,13 @@ class Server(Node):
         super().__init__(name)
         self.dir = TOP / name
         self.api = Connection(self, 5)
-        self.programs, self.expect, self.node_id = NEW, 0, ""
+        self.programs, self.expect, self.node_id, self.security = NEW, 0, "", {}
 
     def start(self, join):
         (self.dir / "consul.json").write_text(json.dumps({
             "bootstrap_expect": self.expect, "node_id": self.node_id,
             "retry_join": [other.address for other in join if other is not self], "retry_interval": "1s",
-            "autopilot": {"server_stabilization_time": "1s"}}))
+            "autopilot": {"server_stabilization_time": "1s"}, **self.security}))
         shell("launch", self.name, self.programs)
 
     def kill(self):
@@ -60,7 +67,7 @@ class Server(Node):
     def ask(self, path):
         """Returns None if the agent does not respond."""
         try:
-            return self.get(path, "")
+            return self.get(path, TOKEN)
         except ERRORS:
             return None
 
@@ -115,6 +122,10 @@ class Round:
             rng.choice((self.draw_pause, self.draw_kill, self.draw_firewall, self.draw_firewall))(i)
         if self.existing:
             self.draw_firewall("late", self.existing, "tcp dport 8300")
+        secure = not self.existing and rng.random() < 0.5
+        self.name += " (secure)" if secure else ""
+        for server in self.new:
+            server.security = SECURE if secure else {}
 
     def draw_servers(self):
         rng = self.rng
@@ -174,7 +185,7 @@ class Round:
             time.sleep(max(0, began + when - time.monotonic()))
             function(*arguments)
         for server in self.all[1:]:
-            awaited(server.put, "agent/join/" + self.all[0].address, "")
+            awaited(server.put, "agent/join/" + self.all[0].address, TOKEN)
 
     def second_logs(self):
         """Returns each server that began a log, with each that has an earlier and different one."""
