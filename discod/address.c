@@ -77,7 +77,7 @@ poll_address(struct parent *p, const struct iface_vec *ifaces,
 	free(from);
 }
 
-/* Returns true if the agent would now choose the address, and has moved to it. */
+/* Moves to the address if a start would choose it.  Returns true if it did. */
 static bool
 move_if_chosen(struct parent *p, const struct iface_vec *ifaces, const char *to)
 {

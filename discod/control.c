@@ -270,8 +270,9 @@ check_next_start(const struct parent *p, int fd,
 
 	if (cause == NULL)
 		return NULL;
-	xasprintf(&text, "the agent runs, but its next start would fail: %s",
-	    cause);
+	xasprintf(&text, "the agent runs, but its next start would fail: %s%s",
+	    cause, q->confirm ? "; to replace its credentials, first stop the "
+	    "agent" : "");
 	free(cause);
 	if (q->confirm)
 		return text;

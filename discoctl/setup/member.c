@@ -127,7 +127,8 @@ is_in_catalog(struct ctl *c, void *arg)
 	xasprintf(&path, "/v1/catalog/node/%s?consistent", name);
 	found = request_any(c, "GET", path, NULL, NULL, &node) == 0 &&
 	    strcmp(text_of(json_get(node.json, "Node"), "ID"), n->id) == 0;
-	n->token_unknown = node.status == 403 && err_is_acl_not_found(node.body);
+	n->token_unknown = node.status == 403 &&
+	    err_is_acl_not_found(node.body);
 	answer_free(&node);
 	free(path);
 	free(name);

@@ -38,7 +38,7 @@ const char *snapshot_address(const struct snapshot *);
 void snapshot_set_address(struct snapshot *, const char *ip);
 /*
  * Returns true if the node left in an earlier run, without rejoin_after_leave,
- * and snapshot_rejoined() has not been called since.  A replayed snapshot that has
+ * and snapshot_rejoined() has not been called since.  A replayed snapshot with
  * no address and at most one member counts as a leave.
  */
 bool snapshot_is_outside(const struct snapshot *);

@@ -53,7 +53,7 @@ struct agent_api_ops {
 		    void *fn_arg, void *arg);
 	/* Looks an ID up in this server's store.  It is NULL on a client. */
 	bool	(*is_shared)(const char *id, bool of_check, void *arg);
-	/* Returns a shared check's TTL in that store, or 0.  NULL on a client. */
+	/* Returns a shared check's TTL, or 0.  It is NULL on a client. */
 	uint64_t (*shared_ttl_ms)(const char *id, void *arg);
 	/* Returns true on a server that has lacked a leader for too long. */
 	bool	(*is_cut_off)(void *arg);

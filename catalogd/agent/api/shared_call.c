@@ -269,7 +269,7 @@ hold_ms(const struct shared_call *c)
 
 /*
  * The caller of a heartbeat must reach another server before its TTL ends.  But
- * many callers do not retry, so the heartbeat first waits for a short cut to end.
+ * many callers do not retry, so it first waits for a short cut to end.
  */
 static bool
 must_fail(const struct shared_call *c, uint64_t now)
