@@ -23,7 +23,8 @@ struct conn {
 	struct listener		*listener;
 	struct https_handshake	*handshake;	/* NULL without TLS */
 	struct request		*r;		/* current request, or NULL */
-	const char		*uri_end;	/* of the arriving request */
+	const char		*uri;		/* of the latest request */
+	size_t			 uri_len;	/* before it was decoded */
 	char			*query;		/* in its head, or NULL */
 	char			 query_first;	/* see hide_query() */
 	struct peer		*peer;		/* NULL on the Unix socket */

@@ -61,41 +61,43 @@ head_path(const char *url)
 	return str_or(strchr(url + n, '/'), "/");
 }
 
-struct head_sum {
-	struct MHD_Connection	*conn;
-	size_t			 size;
+struct head_extent {
+	uintptr_t	 end;		/* of the last line so far */
+	size_t		 nfields;
 };
 
+/*
+ * Skips what is not new text: the field of hide_cookies() in server.c, and the
+ * last header field, which version 0.9 can list again in the trailer.
+ */
 static enum MHD_Result
-add_trailer(void *arg, enum MHD_ValueKind kind, const char *name,
+extend_head(void *arg, enum MHD_ValueKind kind, const char *name,
     size_t name_len, const char *value, size_t len)
 {
-	struct head_sum	*sum = arg;
+	struct head_extent	*e = arg;
 
 	(void)kind;
-	/* Version 0.9 can list the last header field here once more. */
-	if (value != MHD_lookup_connection_value(sum->conn, MHD_HEADER_KIND,
-	    name))
-		sum->size += name_len + strlen(": \r\n") + len + FIELD_RECORD;
+	(void)name;
+	(void)name_len;
+	if ((uintptr_t)value > e->end) {
+		e->end = (uintptr_t)value + len;
+		e->nfields++;
+	}
 	return MHD_YES;
 }
 
+/* The library's own figure lacks the trailer, and is wrong in old versions. */
 size_t
-head_size(struct MHD_Connection *conn)
+head_size(struct MHD_Connection *conn, const char *uri, size_t uri_len)
 {
-	const union MHD_ConnectionInfo	*info;
-	struct head_sum			 sum = { .conn = conn };
-	int				 n;
+	struct head_extent	e = {
+		.end = (uintptr_t)uri + uri_len + strlen(" HTTP/1.1")
+	};
 
-	info = MHD_get_connection_info(conn,
-	    MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
-	sum.size = info == NULL ? 0 : info->header_size;
-	/* The first field is from hide_cookies() in server.c. */
-	n = MHD_get_connection_values_n(conn, MHD_HEADER_KIND, NULL, NULL);
-	if (n > 1)
-		sum.size += (size_t)(n - 1) * FIELD_RECORD;
-	MHD_get_connection_values_n(conn, MHD_FOOTER_KIND, add_trailer, &sum);
-	return sum.size;
+	MHD_get_connection_values_n(conn, MHD_HEADER_KIND | MHD_FOOTER_KIND,
+	    extend_head, &e);
+	return e.end - (uintptr_t)uri + strlen("\r\n\r\n") +
+	    e.nfields * FIELD_RECORD;
 }
 
 static void

@@ -25,8 +25,11 @@ enum head_uri head_uri(const char *uri, size_t *len);
 /* The path of a target: points into it, or to a constant. */
 const char *head_path(const char *url);
 
-/* Returns the bytes that the request's head and trailer take in that buffer. */
-size_t head_size(struct MHD_Connection *);
+/*
+ * Returns the bytes that the request's head and trailer take in that buffer,
+ * without the method.  The target must be the library's own pointer.
+ */
+size_t head_size(struct MHD_Connection *, const char *uri, size_t uri_len);
 
 /* The status to refuse a request with for its fields, and why; 0: accept it. */
 unsigned head_fault(struct MHD_Connection *, const char *version,

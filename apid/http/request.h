@@ -96,7 +96,6 @@ struct request {
 	/* Private to apid/http. */
 	void			(*cancel)(void *);
 	void			*cancel_arg;
-	size_t			 target_bytes;	/* of the URL as it came */
 	size_t			 head_bytes;	/* see head_size() */
 	bool			 begun;		/* dispatched before its body */
 	bool			 pending;	/* waiting, not yet suspended */

@@ -27,7 +27,7 @@
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
 #define SMALL_SHARE	16	/* a token with 1/16 of them need not wait */
 #define FIELDS_ROOM	1024	/* of HEAD_MEMORY, for a handler's fields */
-#define LONG_HEAD	"The URL and the header fields are too long; see apid(8)"
+#define LONG_HEAD	"The URL and headers are too long; see apid(8)"
 
 /* The last short answer to a write. */
 struct brief {
@@ -439,7 +439,12 @@ configured_size(const struct apid *a)
 bool
 response_has_room(struct request *r)
 {
-	r->head_bytes = head_size(r->conn);
+	const struct conn	*c = conn_of(r->conn);
+
+	if (c == NULL)
+		return true;
+	r->head_bytes = strlen(r->method_text) + 1 +
+	    head_size(r->conn, c->uri, c->uri_len);
 	return r->head_bytes + ((r->method & M_WRITES) == 0 ? 0 :
 	    configured_size(r->apid)) <= REQUEST_HEAD_MAX;
 }
@@ -474,7 +479,7 @@ response_send_long_head(struct MHD_Connection *conn, unsigned status)
 enum MHD_Result
 response_refuse_long_head(struct request *r)
 {
-	r->status = 2 * r->target_bytes > r->head_bytes ? 414 : 431;
+	r->status = 2 * conn_of(r->conn)->uri_len > r->head_bytes ? 414 : 431;
 	if (!r->answered)
 		reply_text(r, r->status, LONG_HEAD);
 	response_send_long_head(r->conn, r->status);

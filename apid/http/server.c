@@ -180,7 +180,6 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
 	if (c == NULL)
 		return r;
 	c->r = r;
-	r->target_bytes = (size_t)(c->uri_end - url);
 	if (c->query != NULL)
 		c->query[0] = c->query_first;
 	r->params_cut = !params_parse(&r->params, c->query);
@@ -349,9 +348,10 @@ on_uri(void *arg, const char *uri, struct MHD_Connection *conn)
 	(void)arg;
 	if (c == NULL)
 		return &bad_uri;
-	c->uri_end = uri + len;
+	c->uri = uri;
+	c->uri_len = len;
 	hide_query(c, uri);
-	hide_cookies(conn, c->uri_end + 1);
+	hide_cookies(conn, uri + len + 1);
 	return found == URI_CUT ? &cut_uri : found == URI_BAD ? &bad_uri : NULL;
 }
 
@@ -374,7 +374,7 @@ refuse_head(struct request *r, const void *mark, const char *version)
 
 	if (mark == &cut_uri)
 		text = "%00 in a path or query";
-	else if (mark == NULL && c != NULL && c->uri_end + 1 == version)
+	else if (mark == NULL && c->uri + c->uri_len + 1 == version)
 		status = head_fault(r->conn, version, &text);
 	if (status == 0)
 		return false;
@@ -587,7 +587,8 @@ on_completed(void *arg, struct MHD_Connection *conn, void **con_cls,
 	(void)code;
 	if (!is_mark(*con_cls))
 		request_free(*con_cls);
-	else if (head_size(conn) > HEAD_MEMORY - HEAD_FULL_GAP)
+	else if (c != NULL &&
+	    head_size(conn, c->uri, c->uri_len) > HEAD_MEMORY - HEAD_FULL_GAP)
 		response_send_long_head(conn, 431);
 	*con_cls = NULL;
 	if (c != NULL)

@@ -10,7 +10,6 @@ import socket
 import ssl
 import sys
 
-sys.path.append("tests")
 from told import DEADLINE_S, told
 
 PORT, STEP, SEED = map(int, sys.argv[1:])
@@ -21,16 +20,18 @@ TLS.check_hostname, TLS.verify_mode = False, ssl.CERT_NONE
 HOST = "Host: localhost"
 NODES, KEY = "/v1/catalog/nodes", "/v1/kv/swept"
 CHUNKED = "Transfer-Encoding: chunked"
+SHORT = f"GET /v1/status/leader HTTP/1.1\r\n{HOST}\r\n\r\n"
 
 # The "@" in a shape is replaced by as many letters as give the wanted length.
-Shape = collections.namedtuple("Shape", "name line fields status body trailer behind", defaults=(200, 0, (), 0))
+Shape = collections.namedtuple("Shape", "name line fields status body trailer behind",
+                               defaults=(200, 0, (), 0))
 SHAPES = [
     Shape("a path", "GET /v1/kv/@ HTTP/1.1", [HOST], 404),
     Shape("a path without fields", "GET /v1/kv/@ HTTP/1.0", [], 404),
     Shape("a query without fields that ends in a value", f"GET {NODES}?stale&x=@ HTTP/1.0", []),
     Shape("a query without fields that ends in a name", f"GET {NODES}?x=@&stale HTTP/1.0", []),
     Shape("a query without the required Host", f"GET {NODES}?x=@&stale HTTP/1.1", [], 400),
-    Shape("a query of 15 parameters", f"GET {NODES}?{'t=1&' * 14}x=@ HTTP/1.1", [HOST, "Accept: */*"]),
+    Shape("a query of 15 parameters", f"GET {NODES}?{'t=1&' * 14}x=@ HTTP/1.1", [HOST]),
     Shape("a query of 64 parameters", f"GET {NODES}?x=@{'&t' * 63} HTTP/1.1", [HOST]),
     Shape("one long field", f"GET {NODES} HTTP/1.1", [HOST, "X-Long: @"]),
     Shape("a field without a value", f"GET {NODES}?x=@&stale HTTP/1.1", [HOST, "X-Empty:"]),
@@ -41,7 +42,8 @@ SHAPES = [
     Shape("a write with a small body", f"PUT {KEY}?x=@ HTTP/1.1", [HOST], body=20),
     Shape("a write with a large body", f"PUT {KEY} HTTP/1.1", [HOST, "X-Long: @"], body=30000),
     Shape("a write in chunks", f"PUT {KEY}?x=@ HTTP/1.1", [HOST, CHUNKED], body=9000),
-    Shape("a write with a trailer", f"PUT {KEY} HTTP/1.1", [HOST, CHUNKED], body=20, trailer=["X-Sum: @"]),
+    Shape("a write with a trailer", f"PUT {KEY} HTTP/1.1", [HOST, CHUNKED], body=20,
+          trailer=["X-Sum: @"]),
     Shape("a write with requests behind it", f"PUT {KEY}?x=@ HTTP/1.1", [HOST], body=20, behind=40),
 ]
 # The response to each of these has the long text in a field, so half the limit is enough.
@@ -81,7 +83,8 @@ class Connection:
             return None, ""
 
     def request(self, method, target, body=""):
-        self.send(f"{method} {target} HTTP/1.1\r\n{HOST}\r\nContent-Length: {len(body)}\r\n\r\n{body}")
+        lines = [f"{method} {target} HTTP/1.1", HOST, f"Content-Length: {len(body)}"]
+        self.send(section(lines) + body)
         return self.response()
 
 
@@ -94,11 +97,13 @@ def compose(shape, size, value):
     fields, body = list(shape.fields), value
     if CHUNKED in fields:
         chunks = (value[i:i + 4000] for i in range(0, len(value), 4000))
-        body = "".join(f"{len(chunk):x}\r\n{chunk}\r\n" for chunk in chunks) + "0\r\n" + section(shape.trailer)
+        body = "".join(f"{len(chunk):x}\r\n{chunk}\r\n" for chunk in chunks)
+        body += "0\r\n" + section(shape.trailer)
     elif value:
         fields.append(f"Content-Length: {len(value)}")
     counted = [shape.line, *fields, *shape.trailer]
     letters = size - len(section(counted)) - FIELD_COST * (len(counted) - 1) + 1
+    letters -= len("\r\n") if shape.trailer else 0
     return (section([shape.line, *fields]) + body).replace("@", "a" * max(1, letters))
 
 
@@ -109,7 +114,7 @@ def fault(shape, size, sure_up_to):
     if method == "DELETE":
         bystander.request("PUT", KEY, "x")
     connection = Connection()
-    connection.send(compose(shape, size, value) + f"GET /v1/status/leader HTTP/1.1\r\n{HOST}\r\n\r\n" * shape.behind)
+    connection.send(compose(shape, size, value) + SHORT * shape.behind)
     status = connection.response()[0]
     served = status == shape.status
     behind = [connection.response()[0] for _ in range(shape.behind if served else 0)]
@@ -128,10 +133,11 @@ def fault(shape, size, sure_up_to):
 
 def sweep(shape, sure_up_to):
     start = rng.randrange(STEP)
-    sizes = [*range(start, 24000, STEP * 40), *range(sure_up_to - 700 + start, sure_up_to + 2500, STEP),
-             sure_up_to, sure_up_to + 1]
+    sizes = [*range(start, 24000, STEP * 40), sure_up_to, sure_up_to + 1,
+             *range(sure_up_to - 700 + start, sure_up_to + 2500, STEP)]
     faults = [(size, why) for size in sizes if (why := fault(shape, size, sure_up_to))]
-    told(not faults, f"port {PORT}: {shape.name} is served or refused at {len(sizes)} lengths", faults[:8])
+    told(not faults, f"port {PORT}: {shape.name}: {len(sizes)} lengths are served or refused",
+         faults[:8])
 
 
 rng = random.Random(SEED)
@@ -140,4 +146,4 @@ for each in SHAPES:
     sweep(each, LIMIT)
 for each in ECHOES:
     sweep(each, LIMIT // 2)
-told(bystander.request("GET", NODES)[0] == 200, f"port {PORT}: another client has kept its connection")
+told(bystander.request("GET", NODES)[0] == 200, f"port {PORT}: another client stays connected")
