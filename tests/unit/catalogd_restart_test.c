@@ -1,169 +1,232 @@
 /*
- * The end of a planned restart.  Seeded random requests and results are compared
- * with a model of when the maintenance must end.
+ * The server half on disk: what a restart brings back, what a kill may not
+ * lose, what is damaged.
  */
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/restart.h"
-#include "common/types/names.h"
-#include "tests/unit/catalogd_agent_unit.h"
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
-#define SEEDS	20
-#define STEPS	400
+#include "catalogd/server/core/history_log.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "tests/unit/catalogd_world.h"
 
-enum { TCP, TTL, CHECKS };
-enum mode { OFF, BY_RESTART, BY_ADMIN };
+START_TEST(restart_brings_everything_back)
+{
+	struct indexed_check_service_nodes n;
+	struct indexed_nodes a, b;
+	struct world w;
+	char dir[64];
 
-struct model {
-	struct agent	*agent;
-	uint64_t	 now;
-	enum mode	 mode;
-	bool		 awaited;
-	struct { bool exists, critical, succeeded; } check[CHECKS];
-	uint64_t	 run_wait;	/* that the TCP check's run began with */
-	bool		 run_is_new;	/* It began after the last request. */
-	unsigned	 ended;		/* by the agent */
+	unit_dir_make(dir, sizeof(dir));
+	world_init(&w, dir);
+	world_start(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	put_service(&w, "n1", "web1", "web", "v1");
+	put_check(&w, "n1", "c", "web1", "passing");
+	put_node(&w, "n2", "10.0.0.2");
+	drop_node(&w, "n2");
+	list_nodes(&w, &a);
+	server_free(w.srv);
+	w.names[0] = '\0';
+	world_start(&w);
+	list_nodes(&w, &b);
+	ck_assert_uint_eq(a.index, b.index);
+	ck_assert(schema_equal(&indexed_nodes_schema, &a, &b));
+	schema_clear(&indexed_nodes_schema, &a);
+	schema_clear(&indexed_nodes_schema, &b);
+	service_nodes(&w, "web", &n);
+	ck_assert_uint_eq(n.nodes.n, 1);
+	ck_assert_uint_eq(n.nodes.item[0].checks.n, 1);
+	schema_clear(&indexed_check_service_nodes_schema, &n);
+	put_node(&w, "n3", "10.0.0.3");
+	ck_assert_uint_eq(count_nodes(&w), 2);
+	world_clear(&w);
+	unit_dir_remove(dir);
+}
+END_TEST
+
+/* Where history_log leads, which is a full disk at first. */
+struct kept {
+	char path[80];
+	int full;
 };
 
-static char		 web[] = "web", tcp_id[] = "tcp", err[256];
-static uint64_t		 sent_wait;
-static const char *const definitions[] = {
-	"{\"Name\":\"tcp\",\"ServiceID\":\"web\",\"TCP\":\"a:1\",\"Interval\":\"1s\"}",
-	"{\"Name\":\"ttl\",\"ServiceID\":\"web\",\"TTL\":\"1h\"}"
-};
-
 static void
-on_check_set(const struct msg_check *m, void *arg)
+on_open_log(void *arg)
 {
-	(void)arg;
-	sent_wait = m->awaited_ms;
+	struct world *w = arg;
+	struct kept *k = w->own;
+	int fd = open(k->full-- > 0 ? "/dev/full" : k->path, O_WRONLY |
+	    O_APPEND | O_CREAT, 0600);
+
+	ck_assert_int_ne(fd, -1);
+	server_history_log(w->srv, fd, false);
 }
 
-static void
-request(struct model *m, bool restart, bool enable, bool until_healthy)
+/* Waits for that text in the last line, and counts those of services. */
+static size_t
+lines_until(struct world *w, const char *last)
 {
-	char			 notes[] = RESTART_NOTES;
-	struct agent_maintenance q = { .service_id = web, .enable = enable,
-				    .reason = restart ? notes : NULL,
-				    .until_healthy = until_healthy };
-	struct agent_error	 e;
-	int			 rc;
+	struct kept *k = w->own;
+	char *text, *p;
+	size_t n = 0;
 
-	STAGE_AND_APPLY(m->agent, rc,
-	    agent_maintenance(m->agent, &q, "", m->now, &e));
-	ck_assert_int_eq(rc, 0);
-	m->awaited = until_healthy;
-	m->run_is_new = m->check[TCP].succeeded = m->check[TTL].succeeded = false;
-	if (!until_healthy && (!restart || m->mode != BY_ADMIN))
-		m->mode = !enable ? OFF : restart ? BY_RESTART : BY_ADMIN;
+	while ((text = file_read(k->path, 1 << 20, NULL)) == NULL ||
+	    strstr(text, last) == NULL) {
+		free(text);
+		world_run(w, 10);
+	}
+	ck_assert_int_eq(text[strlen(text) - 1], '\n');
+	for (p = text; (p = strstr(p, "\"Kind\":\"service\"")) != NULL; p++)
+		n++;
+	free(text);
+	return n;
 }
 
-static void
-toggle_check(struct model *m, int i)
+START_TEST(history_log_has_each_row_once_whatever_happens)
 {
-	if (m->check[i].exists)
-		agent_check_drop(m->agent, agent_check_find(m->agent,
-		    i == TCP ? "tcp" : "ttl"));
-	else
-		ck_assert_int_eq(register_check(m->agent, definitions[i], m->now,
-		    err, sizeof(err)), 0);
-	m->check[i].exists = !m->check[i].exists;
-	m->check[i].critical = true;
-	m->check[i].succeeded = false;
-	if (i == TCP) {
-		m->run_wait = 0;
-		m->run_is_new = false;
+	struct kept k = { .full = 1 };
+	struct world w;
+	char dir[64], text[1024];
+	ssize_t n;
+	int fd[2];
+
+	unit_dir_make(dir, sizeof(dir));
+	(void)snprintf(k.path, sizeof(k.path), "%s/log", dir);
+	world_init(&w, dir);
+	w.own = &k;
+	w.env.open_log = on_open_log;
+	w.conf.history_retain = 3600 * NS_PER_S;
+	world_start(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	put_service(&w, "n1", "web1", "web\n<b>", "v1");
+	ck_assert_int_eq(k.full, 1);
+
+	/* What is known already comes first. */
+	server_free(w.srv);
+	w.conf.history_log = xstrdup("/x");
+	world_start(&w);
+	put_service(&w, "n1", "web2", "web", "v1");
+	ck_assert_uint_eq(lines_until(&w, "web2"), 2);
+	server_free(w.srv);
+	world_start(&w);
+	put_service(&w, "n1", "web3", "web", "v1");
+	ck_assert_uint_eq(lines_until(&w, "web3"), 3);
+
+	/* Another file begins with what is new. */
+	ck_assert_int_eq(unlink(k.path), 0);
+	put_service(&w, "n1", "web4", "web", "v1");
+	ck_assert_uint_eq(lines_until(&w, "web4"), 1);
+
+	/* syslog takes each row by itself, with its facility and a name. */
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_DGRAM, 0, fd), 0);
+	server_history_log(w.srv, fd[0], true);
+	put_service(&w, "n1", "web5", "web", "v1");
+	while ((n = recv(fd[1], text, sizeof(text) - 1, MSG_DONTWAIT)) == -1)
+		world_run(&w, 10);
+	ck_assert_int_gt(n, 0);
+	text[n] = '\0';
+	ck_assert_int_eq(strncmp(text, "<30>disco: {\"Time\":", 19), 0);
+	ck_assert_ptr_nonnull(strstr(text, "\"ServiceID\":\"web5\""));
+	ck_assert_int_eq(text[n - 1], '}');
+	close(fd[1]);
+	world_clear(&w);
+	unit_dir_remove(dir);
+}
+END_TEST
+
+/* Writes nodes w0, w1 ... and says on a pipe which one is acknowledged. */
+static void
+writer(const char *dir, int fd)
+{
+	struct world w;
+	char name[32];
+	uint32_t i;
+
+	world_init(&w, dir);
+	world_start(&w);
+	for (i = 0;; i++) {
+		snprintf(name, sizeof(name), "w%u", i);
+		put_node(&w, name, "10.0.0.1");
+		if (write(fd, &i, sizeof(i)) != sizeof(i))
+			_exit(1);
 	}
 }
 
-/* With a threshold, the status can differ from the result of the run. */
-static void
-finish_run(struct model *m, bool success, bool critical)
+START_TEST(kill_loses_nothing_acknowledged)
 {
-	char			good[] = "passing", bad[] = "critical";
-	struct msg_result	r = { .id = tcp_id, .status = critical ? bad : good,
-				    .awaited_ms = success ? m->run_wait : 0 };
+	uint32_t last, got;
+	struct world w;
+	int fds[2], round, status;
+	char dir[64];
+	pid_t pid;
 
-	agent_result(m->agent, &r, m->now);
-	m->check[TCP].critical = critical;
-	m->check[TCP].succeeded = success && m->run_is_new;
-	m->run_wait = sent_wait;
-	m->run_is_new = true;
-}
-
-static void
-step(struct model *m, struct rng *rng)
-{
-	const bool	good = rng_below(rng, 4) != 0;
-	const unsigned	choice = rng_below(rng, 20);
-
-	if (choice < 2)
-		request(m, true, true, false);
-	else if (choice < 5)
-		request(m, true, false, true);
-	else if (choice < 6)
-		request(m, rng_below(rng, 3) == 0, !good, false);
-	else if (choice < 8)
-		toggle_check(m, (int)rng_below(rng, CHECKS));
-	else if (choice < 15 && m->check[TCP].exists)
-		finish_run(m, good, rng_below(rng, 4) == 0);
-	else if (update_check(m->agent, "ttl", good ? "warning" : "critical", "",
-	    m->now) == 0) {
-		m->check[TTL].critical = !good;
-		m->check[TTL].succeeded = good;
-	}
-}
-
-static void
-compare(struct model *m)
-{
-	const struct local_check	*c;
-	bool				 ready = m->awaited, passes = true;
-
-	for (int i = 0; i < CHECKS; i++) {
-		passes &= !m->check[i].exists || !m->check[i].critical;
-		ready &= !m->check[i].exists || m->check[i].succeeded;
-	}
-	if (ready && passes) {
-		m->awaited = false;
-		m->ended += m->mode == BY_RESTART;
-		m->mode = m->mode == BY_ADMIN ? BY_ADMIN : OFF;
-	}
-	agent_run(m->agent, m->now);
-	c = agent_check_find(m->agent, SERVICE_MAINTENANCE "web");
-	ck_assert_int_eq(c != NULL, m->mode != OFF);
-	ck_assert_int_eq(c != NULL && restart_is_stranded(m->agent, c),
-	    m->mode == BY_RESTART && !m->awaited && passes &&
-	    (m->check[TCP].exists || m->check[TTL].exists));
-	if (m->check[TCP].exists)
-		ck_assert_int_eq(sent_wait != 0, m->awaited);
-}
-
-START_TEST(the_maintenance_ends_exactly_when_each_check_has_succeeded_again)
-{
-	struct effects	e;
-	struct rng	rng;
-	unsigned	ended = 0;
-
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-		struct model m = { .agent = agent_make(&e) };
-
-		m.agent->ops.check_set = on_check_set;
-		rng_seed(&rng, seed);
-		ck_assert_int_eq(register_service(m.agent, "{\"Name\":\"web\"}",
-		    false, 0, err, sizeof(err)), 0);
-		for (m.now = 1; m.now <= STEPS; m.now++) {
-			step(&m, &rng);
-			compare(&m);
-			effects_clear(&e);
+	unit_dir_make(dir, sizeof(dir));
+	for (round = 0; round < 3; round++) {
+		ck_assert_int_eq(pipe(fds), 0);
+		if ((pid = fork()) == 0) {
+			close(fds[0]);
+			writer(dir, fds[1]);
 		}
-		ended += m.ended;
-		agent_free(m.agent);
-		effects_clear(&e);
+		close(fds[1]);
+		last = 0;
+		while (last < 40 + 20 * (unsigned)round &&
+		    read(fds[0], &got, sizeof(got)) == sizeof(got))
+			last = got;
+		kill(pid, SIGKILL);
+		/* What it still said before it died counts as well. */
+		while (read(fds[0], &got, sizeof(got)) == sizeof(got))
+			last = got;
+		close(fds[0]);
+		ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+		ck_assert(WIFSIGNALED(status));
+		ck_assert_uint_ge(last, 40);
+		world_init(&w, dir);
+		world_start(&w);
+		ck_assert_uint_ge(count_nodes(&w), last + 1);
+		world_clear(&w);
 	}
-	ck_assert_uint_gt(ended, 100);
+	unit_dir_remove(dir);
+}
+END_TEST
+
+START_TEST(damaged_log_refuses_to_start_with_a_remedy)
+{
+	char dir[64], path[128], err[512] = "";
+	struct world w;
+	uint8_t b;
+	int fd, i;
+
+	unit_dir_make(dir, sizeof(dir));
+	world_init(&w, dir);
+	world_start(&w);
+	for (i = 0; i < 20; i++)
+		put_node(&w, i % 2 ? "a" : "b", i % 3 ? "10.0.0.1" :
+		    "10.0.0.2");
+	server_free(w.srv);
+	snprintf(path, sizeof(path), "%s/raft/log-%016x", dir, 1);
+	ck_assert_int_ge(fd = open(path, O_RDWR), 0);
+	ck_assert_int_eq(pread(fd, &b, 1, 300), 1);
+	b ^= 0x10;
+	ck_assert_int_eq(pwrite(fd, &b, 1, 300), 1);
+	close(fd);
+	ck_assert_int_eq(world_try_start(&w, err, sizeof(err)), -1);
+	ck_assert_ptr_nonnull(strstr(err, path));
+	ck_assert_ptr_nonnull(strstr(err, "mv "));
+	world_clear(&w);
+	unit_dir_remove(dir);
 }
 END_TEST
 
 UNIT_MAIN("catalogd_restart",
-    the_maintenance_ends_exactly_when_each_check_has_succeeded_again)
+    restart_brings_everything_back,
+    history_log_has_each_row_once_whatever_happens,
+    kill_loses_nothing_acknowledged,
+    damaged_log_refuses_to_start_with_a_remedy)
