@@ -22,7 +22,7 @@ from driver import ERRORS, HANGS_S, Connection, Failure, Node, awaited, shell
 
 TOP = pathlib.Path(os.environ["T"])
 NEW, OLD = os.environ["BIN"], sys.argv[3]
-LAG_S = 1       # for news to get from gossipd to catalogd
+LAG_S = 0.3     # for news to get from gossipd to catalogd
 STALE_S = 5     # for which a server may rely on another's response
 WATCH_S = 6     # how long servers that need not elect a leader are watched
 TOKEN, MANAGEMENT = str(uuid.UUID(int=1)), str(uuid.UUID(int=2))
@@ -86,11 +86,13 @@ class Server(Node):
         return (self.dir / "data/catalog/raft/meta").read_bytes()[32:40].strip(b"\0")
 
     def listed(self, other, at):
-        """Returns true if it had listed the other server as alive for a while."""
+        """Returns true if it had listed the other server as alive at that time."""
+        # The existing server is in the first list of members that a new one gets.
+        lag = 0 if other is EXISTING else LAG_S
         started = max((t for t, _ in self.events("discod", "(starting): ") if t <= at), default=0)
         news = [(t, what) for t, what in self.events("gossipd", "gossipd: member %s: (joined|failed)" % other)
                 if started <= t <= at]
-        return bool(news) and news[-1][1] == "joined" and news[-1][0] <= at - LAG_S
+        return bool(news) and news[-1][1] == "joined" and news[-1][0] <= at - lag
 
 
 HOSTS = [Server("node%d" % i) for i in range(1, 8)]
@@ -139,7 +141,7 @@ class Round:
             server.expect = rng.choice(numbers)
             server.node_id = str(uuid.UUID(int=rng.getrandbits(128)))
             server.programs = OLD if mixed and i > 0 and rng.random() < 0.4 else NEW
-            join = rng.sample(self.new[:i], min(i, 1)) + self.existing
+            join = self.existing or rng.sample(self.new[:i], min(i, 1))
             self.at(self.starts[server], "start %s" % server, server.start, join)
 
     def at(self, when, what, function, *arguments):
@@ -268,4 +270,4 @@ try:
     main()
 except Failure as error:
     shell("fail", error)
-shell("finish")
+print("finish")
