@@ -76,8 +76,22 @@ join() { # IDENTITY
 	enroll "$1" discoctl cluster join $ticket
 }
 
+# This request needs neither a token nor a leader.
+reaches_server() { timeout 20 discoctl catalog datacenters >/dev/null 2>&1; }
+
+# A client with the wrong datacenter starts, but finds no server.
+wait_for_server() {
+	end=$(($(date +%s) + 60))
+	until reaches_server; do
+		[ "$(date +%s)" -lt $end ] || { echo "The agent no longer reaches a server."; return 1; }
+		sleep 1
+	done
+}
+
 # Restarts the agent with the staged configuration, or returns to the previous one.
 restart() {
+	verify=true
+	! reaches_server || verify=wait_for_server
 	if [ ! -e $fallback ]; then
 		[ -e $config ] || write_config {} || return 1
 		ln $config $fallback || return 1
@@ -85,7 +99,7 @@ restart() {
 	sync $staged && mv $staged $config || return 1
 	if ! detached discoctl validate -quiet /etc/disco; then
 		mv $fallback $config
-	elif ! detached systemctl restart disco; then
+	elif ! detached systemctl restart disco || ! $verify; then
 		mv $fallback $config
 		detached journalctl -q -u disco -o cat -n 10
 		detached systemctl restart disco
