@@ -209,12 +209,12 @@ socket_override_environment(struct ctl *c)
 	struct target	*t = &c->target;
 	const char	*addr;
 
-	if (is_option(t->token_file, "CONSUL_HTTP_TOKEN_FILE"))
+	/* As in any command, -token has no effect beside a token file. */
+	if (t->token_file != NULL ?
+	    is_option(t->token_file, "CONSUL_HTTP_TOKEN_FILE") :
+	    is_option(t->token, "CONSUL_HTTP_TOKEN"))
 		return;
-	if (is_option(t->token, "CONSUL_HTTP_TOKEN"))
-		t->token_file = NULL;
-	else if ((addr = socket_of_target(t)) != NULL &&
-	    administers_target(c, addr)) {
+	if ((addr = socket_of_target(t)) != NULL && administers_target(c, addr)) {
 		t->addr = addr;
 		t->token = t->token_file = NULL;
 	}
