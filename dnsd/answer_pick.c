@@ -443,7 +443,9 @@ common_bits(const struct prefix *caller, const struct inst *i)
  *
  * glibc moves the address that shares the most leading bits with the caller's to
  * the front (RFC 3484, rule 9).  For a service in dns_config.spread, an address
- * that shares more than the first one is therefore omitted.
+ * that shares more than the first one is therefore omitted.  Such an answer is
+ * not marked as truncated.  A retry over TCP would draw again, and so favor the
+ * addresses whose answers are short.
  */
 void
 put_addresses(struct answering *a, const struct view *v,
@@ -467,13 +469,14 @@ put_addresses(struct answering *a, const struct view *v,
 		if (mark_seen(a, i->addr_id))
 			continue;
 		if (n == max) {
-			if (n < a->conf->a_record_limit ||
-			    a->conf->a_record_limit == 0)
+			if (!spread && (n < a->conf->a_record_limit ||
+			    a->conf->a_record_limit == 0))
 				mark_trimmed(a);
 			return;
 		}
 		if (!put_addr(a, ANSWERS, o, i, wanted(i, qtype), v->ttl)) {
-			mark_cut(a);
+			if (!spread || n == 0)
+				mark_cut(a);
 			return;
 		}
 		n++;

@@ -133,6 +133,15 @@ def local_shares():
         check_shares(f"spread-local-{n}", AGENT[6 if n % 2 else 4])
 
 
+def large_shares():
+    """Only the least similar half fits into one datagram, so a retry over TCP would favor it."""
+    name, base = "spread-large", ipaddress.ip_address("10.0.0.0")
+    register(name, [(base + n, 1) for n in range(8, 248, 2)])
+    os.environ["RES_OPTIONS"] = "edns0"
+    upper = sum(n for address, n in choices(name, LOOKUPS).items() if address >= base + 128)
+    told(is_plausible(upper, 0.5), f"{name}: half of the instances get half of the load", upper)
+
+
 def hints():
     """The hint appears exactly if glibc, given all addresses, always makes the same choice."""
     has_ipv6 = b"fd00" in subprocess.check_output(["ip", "-6", "addr"])
@@ -148,5 +157,6 @@ def hints():
              f"{name}: why has {'a' if fixed else 'no'} hint", (addresses, got, why))
 
 
-{"local-shares": local_shares, "hints": hints, "remote-shares-ipv4": lambda: remote_shares(4),
+{"local-shares": local_shares, "large-shares": large_shares, "hints": hints,
+ "remote-shares-ipv4": lambda: remote_shares(4),
  "remote-shares-ipv6": lambda: remote_shares(6)}[PROPERTY]()

@@ -836,6 +836,21 @@ START_TEST(spread_leaves_srv_and_any_answers_whole)
 }
 END_TEST
 
+/* A retry over TCP would draw again, and so favor the short answers. */
+START_TEST(a_spread_answer_is_never_truncated)
+{
+	start_spread();
+	w.client = "10.0.0.0";
+	w.udp = w.conf.truncate = true;
+	for (int i = 0; i < 100; i++) {
+		ck_assert_uint_ne(resolve("web"), 0);
+		ck_assert_uint_eq(dns_get16(w.out + 2) & DNS_TC, 0);
+	}
+	ck_assert_uint_ne(resolve_as("web", DNS_T_ANY), 0);
+	ck_assert_uint_ne(dns_get16(w.out + 2) & DNS_TC, 0);
+}
+END_TEST
+
 START_TEST(spread_matches_names_as_service_ttl_does)
 {
 	static const struct {
@@ -896,6 +911,7 @@ main(void)
 	tcase_add_test(c, spread_keeps_the_nearest_instance_first);
 	tcase_add_test(c, spread_uses_a_client_subnet_only_if_the_sort_does);
 	tcase_add_test(c, spread_leaves_srv_and_any_answers_whole);
+	tcase_add_test(c, a_spread_answer_is_never_truncated);
 	tcase_add_test(c, spread_matches_names_as_service_ttl_does);
 	return unit_case_run("dnsd_service_name", c);
 }
