@@ -46,9 +46,13 @@ list_addresses(const struct why *w, struct strs *out)
 	return alike;
 }
 
-/* Limits on the records, /etc/hosts or another family can leave no choice. */
+/*
+ * Limits on the records, /etc/hosts or another family can leave no choice.  Sets
+ * *complete to whether the answer has all of the addresses.
+ */
 static bool
-programs_choose_among(const char *dns_name, const struct strs *addresses)
+programs_choose_among(const char *dns_name, const struct strs *addresses,
+    bool *complete)
 {
 	struct strs	found = { 0 };
 	bool		choose;
@@ -56,6 +60,9 @@ programs_choose_among(const char *dns_name, const struct strs *addresses)
 	host_lookup(dns_name, &found);
 	choose = found.n > 1 && strs_has(addresses, found.item[0]) &&
 	    strs_has(addresses, found.item[1]);
+	*complete = true;
+	for (size_t i = 0; *complete && i < addresses->n; i++)
+		*complete = strs_has(&found, addresses->item[i]);
 	strs_clear(&found);
 	return choose;
 }
@@ -147,12 +154,19 @@ why_hint_preference(struct why *w, const char *service, const char *dns_name)
 {
 	struct strs	 addresses = { 0 };
 	const char	*best;
+	bool		 complete;
 
 	if (list_addresses(w, &addresses) &&
 	    (best = preferred(&addresses)) != NULL &&
-	    programs_choose_among(dns_name, &addresses)) {
-		why_hint(w, "Programs on this host that use glibc always "
-		    "prefer %s, whatever the weights are.", best);
+	    programs_choose_among(dns_name, &addresses, &complete)) {
+		if (complete)
+			why_hint(w, "Programs on this host that use glibc "
+			    "always prefer %s, whatever the weights are.",
+			    best);
+		else
+			why_hint(w, "Programs on this host that use glibc "
+			    "prefer %s in every answer that contains it, "
+			    "whatever the weights are.", best);
 		why_hint(w, "To spread their load, add \"%s\" to "
 		    "dns_config.spread; see docs/guides/load-balancing.md.",
 		    service);
