@@ -286,6 +286,20 @@ write_pid_file(const struct parent *p, const char *text)
 	    pwrite(p->pid_fd, text, strlen(text), 0) == (ssize_t)strlen(text);
 }
 
+/*
+ * Returns true if the text is the pid of this agent before it restarted itself.
+ * If the agent has detached again since then, that process is the parent.
+ */
+static bool
+is_own_pid(const struct parent *p, const char *text)
+{
+	char	own[32];
+
+	(void)snprintf(own, sizeof(own), "%ld\n",
+	    (long)(p->waiter != -1 ? getppid() : getpid()));
+	return strcmp(text, own) == 0;
+}
+
 /* Who holds the lock runs; who does not is a second one. */
 static void
 lock_pid_file(struct parent *p)
@@ -314,11 +328,8 @@ lock_pid_file(struct parent *p)
 		    p->pid_path);
 	}
 	(void)snprintf(text, sizeof(text), "%ld\n", (long)getpid());
-	/*
-	 * Consul does not lock its pid file, so it may still run.  An agent
-	 * that restarts itself finds its own pid.
-	 */
-	if (existed && strcmp(old, text) != 0)
+	/* Consul does not lock its pid file, so it may still run. */
+	if (existed && !is_own_pid(p, old))
 		p->old_pid = xstrdup(old);
 	if (!write_pid_file(p, text))
 		start_fail(p, "pid_file: cannot write %s: %s", p->pid_path,
