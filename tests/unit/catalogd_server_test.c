@@ -270,6 +270,34 @@ END_TEST
 
 /* ---- reading ---- */
 
+static void
+assert_only_name(struct world *w, const char *name)
+{
+	struct dc_request q = { .datacenter = DC };
+	struct indexed_service_list list;
+
+	ask(w, "Catalog.ServiceList", &dc_request_schema, &q,
+	    &indexed_service_list_schema, &list);
+	ck_assert_uint_eq(list.services.n, 1);
+	ck_assert_str_eq(list.services.item[0].name, name);
+	schema_clear(&indexed_service_list_schema, &list);
+}
+
+START_TEST(service_list_has_one_spelling_that_an_instance_uses)
+{
+	struct world w;
+
+	world_setup(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	put_service(&w, "n1", "old", "SHOP", NULL);
+	put_service(&w, "n1", "new", "shop", NULL);
+	assert_only_name(&w, "SHOP");
+	put_service(&w, "n1", "old", "shop", NULL);
+	assert_only_name(&w, "shop");
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(registered_service_is_found_with_its_checks)
 {
 	struct indexed_check_service_nodes n;
@@ -513,6 +541,7 @@ UNIT_MAIN("catalogd_server",
     refused_methods_have_their_words,
     bodies_that_do_not_decode_are_refused,
     what_is_no_filter_is_refused_where_filters_are_obeyed,
+    service_list_has_one_spelling_that_an_instance_uses,
     registered_service_is_found_with_its_checks,
     index_is_never_zero,
     tags_filter_only_when_told_to,
