@@ -44,8 +44,9 @@ class Server(Node):
     def start(self, join):
         (self.dir / "consul.json").write_text(json.dumps({
             "bootstrap_expect": self.expect, "node_id": self.node_id,
-            "retry_join": [other.address for other in join if other is not self], "retry_interval": "1s",
-            "autopilot": {"server_stabilization_time": "1s"}, **self.security}))
+            "retry_join": [other.address for other in join if other is not self],
+            "retry_interval": "1s", "autopilot": {"server_stabilization_time": "1s"},
+            **self.security}))
         shell("launch", self.name, self.programs)
 
     def kill(self):
@@ -75,7 +76,8 @@ class Server(Node):
         """Returns the time and the first group of each matching line of a log."""
         file = self.dir / "log" / (daemon + ".log")
         lines = re.findall(r"(?m)^(\S+)Z .*?" + pattern, file.read_text() if file.exists() else "")
-        return [(datetime.datetime.fromisoformat(at + "+00:00").timestamp(), what) for at, what in lines]
+        return [(datetime.datetime.fromisoformat(at + "+00:00").timestamp(), what)
+                for at, what in lines]
 
     def began(self):
         """Returns the time at which it wrote a first entry, or None."""
@@ -90,8 +92,8 @@ class Server(Node):
         # The existing server is in the first list of members that a new one gets.
         lag = 0 if other is EXISTING else LAG_S
         started = max((t for t, _ in self.events("discod", "(starting): ") if t <= at), default=0)
-        news = [(t, what) for t, what in self.events("gossipd", "gossipd: member %s: (joined|failed)" % other)
-                if started <= t <= at]
+        news = self.events("gossipd", "gossipd: member %s: (joined|failed)" % other)
+        news = [(t, what) for t, what in news if started <= t <= at]
         return bool(news) and news[-1][1] == "joined" and news[-1][0] <= at - lag
 
 
@@ -104,7 +106,8 @@ def firewall(table, side, match):
     names = "{ %s }" % ", ".join(server.address for server in side)
     rules = "".join("ip %s %s ip %s != %s %s drop; " % (a, names, b, names, match)
                     for a, b in itertools.permutations(("saddr", "daddr")))
-    nft("add table bridge %s { chain c { type filter hook forward priority 0; %s}; }" % (table, rules))
+    nft("add table bridge %s { chain c { type filter hook forward priority 0; %s}; }"
+        % (table, rules))
 
 
 def nft(command):
@@ -136,7 +139,8 @@ class Round:
             numbers += [numbers[0], rng.randint(0, len(self.new))]
         mixed = OLD and rng.random() < 0.3
         EXISTING.programs = rng.choice((NEW, OLD or NEW))
-        self.starts = dict(zip(self.new, sorted(rng.choice((0, rng.uniform(0, 4))) for _ in self.new)))
+        delays = sorted(rng.choice((0, rng.uniform(0, 4))) for _ in self.new)
+        self.starts = dict(zip(self.new, delays))
         for i, server in enumerate(self.new):
             server.expect = rng.choice(numbers)
             server.node_id = str(uuid.UUID(int=rng.getrandbits(128)))
@@ -151,7 +155,8 @@ class Round:
         server = self.rng.choice(self.new)
         when = self.starts[server] + self.rng.uniform(0.2, 2)
         self.at(when, "pause %s" % server, server.signal, signal.SIGSTOP)
-        self.at(when + self.rng.uniform(0.5, 4), "resume %s" % server, server.signal, signal.SIGCONT)
+        self.at(when + self.rng.uniform(0.5, 4), "resume %s" % server,
+                server.signal, signal.SIGCONT)
 
     def draw_kill(self, _):
         """The previous release is spared, because a restart may change its Raft ID."""
@@ -190,31 +195,35 @@ class Round:
             awaited(server.put, "agent/join/" + self.all[0].address, TOKEN)
 
     def second_logs(self):
-        """Returns each server that began a log, with each that has an earlier and different one."""
+        """Returns each server that began a log, with each that has an earlier, other one."""
         began = {s: s.began() for s in self.new if s.began() and s.cluster()}
         began.update({s: 0 for s in self.existing})
-        return [(s, at, other, before) for (s, at), (other, before) in itertools.permutations(began.items(), 2)
+        return [(s, at, other, before)
+                for (s, at), (other, before) in itertools.permutations(began.items(), 2)
                 if before <= at and s.cluster() != other.cluster()]
 
     def violations(self):
-        return ["%s began a log beside that of %s" % (s, other) for s, at, other, before in self.second_logs()
+        return ["%s began a log beside that of %s" % (s, other)
+                for s, at, other, before in self.second_logs()
                 if s.programs == NEW and s.listed(other, at) and
                 (at - before > STALE_S or (other.programs == NEW and other.listed(s, before)))]
 
     def must_elect(self):
         numbers = [s.expect for s in self.new if s.expect > 0]
-        return self.existing or (len(set(numbers)) == 1 and (len(numbers) == 1 or len(numbers) >= numbers[0]))
+        return self.existing or (len(set(numbers)) == 1 and
+                                 (len(numbers) == 1 or len(numbers) >= numbers[0]))
 
     def has_leader(self):
         leaders = {s.ask("status/leader") for s in self.all}
-        return len(leaders) == 1 and all(leaders) and all(s.ask("kv/old?stale") for s in self.all if self.existing)
+        return len(leaders) == 1 and all(leaders) and (
+            not self.existing or all(s.ask("kv/old?stale") for s in self.all))
 
     def follow_doctor(self, restarted):
         """The previous release keeps its first choice, so doctor advises to restart it."""
         old = [s for s in self.new if s.programs != NEW and s not in restarted]
         for finding in (old and self.new[0].ask("disco/conditions") or {}).get("Conditions", []):
             for server in old:
-                if finding["Kind"] == "bootstrap-blocked" and "If %s runs disco" % server in finding["Fix"]:
+                if "If %s runs disco" % server in finding["Fix"]:
                     shell("say", "doctor advises to restart %s" % server)
                     restarted.add(server)
                     old.remove(server)
@@ -235,7 +244,7 @@ class Round:
         """Returns true if the round has passed."""
         elected, violations = self.settle(), self.violations()
         shell("fail" if violations else "pass", "%s: %s" % (
-            self.name, "; ".join(violations) or "no server began a log beside one that it had to know"))
+            self.name, "; ".join(violations) or "no server ignored another's log"))
         if self.second_logs():
             shell("say", "there are two logs, so no common leader is expected")
         elif self.must_elect():
@@ -246,7 +255,8 @@ class Round:
 
 def save_existing_cluster():
     """Its server later runs without bootstrap_expect, so gossip does not reveal its log."""
-    EXISTING.programs, EXISTING.expect, EXISTING.node_id = OLD or NEW, 1, str(uuid.UUID(int=2 ** 127))
+    EXISTING.programs, EXISTING.expect = OLD or NEW, 1
+    EXISTING.node_id = str(uuid.UUID(int=2 ** 127))
     EXISTING.start([])
     awaited(EXISTING.put, "kv/old", "", b"data")
     EXISTING.kill()
