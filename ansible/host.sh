@@ -23,8 +23,7 @@ status() {
 	echo enrolled
 	[ ! -e $creating ] || echo creating
 	[ ! -e $fallback ] || echo restarting
-	systemctl is-active -q disco || return 0
-	echo running
+	case $(systemctl is-active disco) in activating | failed) echo failing && return ;; esac
 	timeout 20 discoctl info |
 	    sed -n 's/^\tleader = true/leader/p; s/^\tleader_addr = ..*/has-leader/p'
 }

@@ -14,11 +14,12 @@
 - name: Upgrade and configure the server
   when: (outdated or needs_restart) and (enrolled or not ansible_check_mode)
   vars:
-    # Starting an agent that is down cannot cost the quorum.
-    is_up: "{{ 'running' in status.stdout_lines or not enrolled }}"
+    # An agent that fails to start may need this change, and cannot cost the quorum.
+    # One that an administrator has stopped fails the health check, and stays stopped.
+    needs_health: "{{ 'failing' not in status.stdout_lines or inventory_hostname == founder }}"
   block:
     - name: Make sure that the cluster can do without this server
-      when: is_up
+      when: needs_health
       block:
         - name: Skip the server if an earlier one was skipped
           ansible.builtin.fail:
@@ -35,7 +36,7 @@
       ansible.builtin.import_tasks: restart.yml
     - name: Wait for this server
       ansible.builtin.import_tasks: healthy.yml
-      when: is_up and not ansible_check_mode
+      when: needs_health and not ansible_check_mode
   rescue:
     - name: Stop the run if its change has failed on a healthy server
       ansible.builtin.fail:
