@@ -443,9 +443,11 @@ common_bits(const struct prefix *caller, const struct inst *i)
  *
  * glibc moves the address that shares the most leading bits with the caller's to
  * the front (RFC 3484, rule 9).  For a service in dns_config.spread, an address
- * that shares more than the first one is therefore omitted.  Such an answer is
- * not marked as truncated.  A retry over TCP would draw again, and so favor the
- * addresses whose answers are short.
+ * that shares more than the first one is therefore omitted.
+ *
+ * A retry over TCP would draw again, and so favor the addresses whose answers are
+ * short.  A spread answer therefore has no TC flag, and is small enough that no
+ * resolver has to truncate it.
  */
 void
 put_addresses(struct answering *a, const struct view *v,
@@ -458,6 +460,8 @@ put_addresses(struct answering *a, const struct view *v,
 	bool			 spread;
 
 	spread = v->spread && caller_address(a, qtype, &caller);
+	if (spread && max > UDP_ANSWERS_MAX)
+		max = UDP_ANSWERS_MAX;
 	for (k = 0; k < m; k++) {
 		if (spread && k == 0)
 			first_bits = common_bits(&caller, i);

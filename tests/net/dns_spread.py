@@ -20,6 +20,7 @@ import urllib.request
 from told import DEADLINE_S, told
 
 AGENT = {4: ipaddress.ip_address("10.0.0.2"), 6: ipaddress.ip_address("fd00::2")}
+ANSWER_MAX = 8
 LOOKUPS = 1500
 SURPRISE = 25  # A correct share fails with a probability below 2 * exp(-SURPRISE).
 PROPERTY = sys.argv[1]
@@ -109,10 +110,14 @@ def check_shares(name, caller):
     def distance(address):
         return (int(address) ^ int(caller)).bit_length()
 
+    def has_fallbacks(got):
+        allowed = {b for b in weights if distance(b) >= distance(got[0])}
+        return set(got) <= allowed and len(set(got)) == len(got) == min(len(allowed), ANSWER_MAX)
+
     qtype = 1 if caller.version == 4 else 28
     answers = [answer(name, AGENT[caller.version], qtype) for _ in range(20)]
-    told(all(sorted(a) == sorted(b for b in weights if distance(b) >= distance(a[0]))
-             for a in answers), f"{name}: the less similar addresses remain", (weights, answers))
+    told(all(map(has_fallbacks, answers)), f"{name}: the less similar addresses remain",
+         (weights, answers))
 
 
 def remote_shares(version):
@@ -140,6 +145,8 @@ def large_shares():
     os.environ["RES_OPTIONS"] = "edns0"
     upper = sum(n for address, n in choices(name, LOOKUPS).items() if address >= base + 128)
     told(is_plausible(upper, 0.5), f"{name}: half of the instances get half of the load", upper)
+    got = answer(name, AGENT[4], 1)
+    told(len(got) == ANSWER_MAX, f"{name}: no resolver has to truncate an answer over TCP", got)
 
 
 def hints():
