@@ -8,7 +8,7 @@ import { showConditions } from "./conditions.js";
 import { change, compare, count, el, hash, put, state, time } from "./dom.js";
 import { list } from "./list.js";
 import { followHistory, followRuns, saw, showSince, since } from "./past.js";
-import { sidecarOwners } from "./sidecars.js";
+import { ownerOf, sidecarOwners } from "./sidecars.js";
 import { heading, loading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;
@@ -20,14 +20,18 @@ const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
 const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
 const FAILING_MAX = 100000;	/* services whose instances are counted */
 
+const isMaintenance = c => MAINTENANCE.test(c.CheckID);
+/* An alias check, such as a sidecar's, repeats the maintenance of its target. */
+const repeatsMaintenance = c => /^Aliased check "(Node|Service) Maintenance Mode"/.test(c.Output);
+
 /* What explains others comes first: a dead node's checks say nothing. */
-const weight = c => c.CheckID === "serfHealth" ? 3 : c.CheckID.startsWith("_") ? 2 : 1;
+const weight = c => c.CheckID === "serfHealth" ? 3 : isMaintenance(c) ? 2 : 1;
 const worst = checks => checks.reduce((a, c) => a === null || weight(c) > weight(a) ? c : a, null);
 
 function reason(c) {
 	if (c.CheckID === "serfHealth")
 		return "the agent is unreachable";
-	if (c.CheckID.startsWith("_"))
+	if (isMaintenance(c))
 		return "in maintenance" + (c.Notes ? ": " + c.Notes : "");
 	return c.Name + ": " + ((c.Output || "").trim().split("\n")[0] || "no output");
 }
@@ -52,14 +56,13 @@ function group(checks, name) {
 }
 
 const ownersOf = (bad, all) => sidecarOwners([...bad?.values() ?? [], ...all?.values() ?? []]);
-const isMaintenance = c => MAINTENANCE.test(c.CheckID);
 const instanceCount = (sums, name) => sums?.get(name)?.InstanceCount ?? 0;
 
-/* Returns a function that is true for the checks of nodes and instances that are not in maintenance. */
+/* Returns a function that is false for the checks of nodes and instances in maintenance, and of their sidecars. */
 function unplannedAmong(critical) {
 	const planned = new Set(critical.filter(isMaintenance).map(c => c.Node + "/" + c.ServiceID));
 
-	return c => !planned.has(c.Node + "/") && !planned.has(c.Node + "/" + c.ServiceID);
+	return c => !["", c.ServiceID, ownerOf(c.ServiceID)].some(id => planned.has(c.Node + "/" + id));
 }
 
 /*
@@ -80,7 +83,7 @@ function problems(critical, { bad, failing, all }) {
 
 	for (const name of names) {
 		const owner = owners.get(name), what = owner === undefined ? "" : "sidecars ";
-		const n = instanceCount(all, name), b = instanceCount(bad, name), f = instanceCount(failing, name);
+		const n = instanceCount(all, name), b = instanceCount(bad, name);
 		const share = some => some > 0 && n > 0 ? some + " of " + n + " " + what : what;
 
 		/* A sidecar is critical whenever its instance is. */
@@ -90,9 +93,12 @@ function problems(critical, { bad, failing, all }) {
 			add("services", owner ?? name, 0, "critical", "no healthy " + (what.trim() || "instances"), causesOf(name, bad, () => true));
 			continue;
 		}
-		add("services", owner ?? name, 2, "warning", share(f) + "failing", causesOf(name, failing, isUnplanned));
-		if (owner === undefined)
-			add("services", name, 2, "notice", share(b - f) + "in maintenance", causesOf(name, bad, isMaintenance));
+		/* The row of a sidecar's service already shows the maintenance of its instances and nodes. */
+		const paused = causesOf(name, owner === undefined ? bad : null, isMaintenance);
+		const p = owner === undefined ? b - instanceCount(failing, name) : paused.length;
+
+		add("services", owner ?? name, 2, "warning", share(b - p - instanceCount(bad, owner)) + "failing", causesOf(name, failing, isUnplanned));
+		add("services", name, 2, "notice", share(p) + "in maintenance", paused);
 	}
 	for (const [name, causes] of nodes) {
 		const failed = weight(worst(causes)) === 3;
@@ -188,7 +194,7 @@ export async function now(v) {
 		}
 		const found = problems(critical, counts), rows = found.filter(p => p.status !== "notice");
 		const names = new Map(rows.map(p => [p.view + "/" + p.name, p])), causes = new Set(rows.map(p => p.cause));
-		const others = critical.filter(c => !causes.has(c) && !isMaintenance(c));
+		const others = critical.filter(c => !causes.has(c) && !isMaintenance(c) && !repeatsMaintenance(c));
 		const checks = [...others, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
 		placeholder.remove();

@@ -146,6 +146,33 @@ def maintenance():
         agent("PUT", "/v1/catalog/deregister", {"Node": node})
 
 
+def sidecar_maintenance():
+    def register(node, service, check, status="critical", output=""):
+        proxy = {} if service == "cart" else {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "cart"}}
+        agent("PUT", "/v1/catalog/register", {
+            "Node": node, "Address": "192.0.2.2", "Service": {"Service": service, "Port": 80, **proxy},
+            "Check": {"Name": check, "ServiceID": service, "Status": status, "Output": output}})
+
+    def shows(what, *texts):
+        within(what, lambda: all(text in b.text() for text in texts))
+
+    nodes, sidecar = ("m1", "m2", "m3", "m4"), "cart-sidecar-proxy"
+    for node in nodes:
+        register(node, "cart", "http", "passing")
+        register(node, sidecar, "alias", "passing")
+    b.go("/ui/")
+    register("m1", sidecar, "alias", output='Aliased check "Service Maintenance Mode" failing: ')
+    register("m1", "cart", "_service_maintenance:cart")
+    within("a sidecar that only follows its instance is no failure", lambda: "1 of 4 in maintenance" in b.text()
+           and "No services or nodes are failing" in b.text() and "Other checks" not in b.text())
+    register("m2", sidecar, "_service_maintenance:" + sidecar)
+    shows("a sidecar's own maintenance is shown", "No services or nodes are failing", "1 of 4 sidecars in maintenance")
+    register("m3", sidecar, "_nomad-check-1", output="refused")
+    shows("only the failing sidecar counts, with its reason", "1 of 4 sidecars failing", "m3: _nomad-check-1: refused")
+    for node in nodes:
+        agent("PUT", "/v1/catalog/deregister", {"Node": node})
+
+
 def live(pid):
     b.go("/ui/")
     b.reload()
@@ -351,6 +378,7 @@ try:
     labels()
     paged()
     maintenance()
+    sidecar_maintenance()
     live(int(open(sys.argv[1]).read()))
     foreign = b.js("return performance.getEntriesByType('resource').map(e => e.name)"
                    ".filter(n => !n.startsWith(location.origin))")
