@@ -39,7 +39,7 @@ PEERS=$PWD/build/peers
 [ ! -x "$PEERS/bullseye/usr/bin/prometheus" ] || : "${PROMETHEUS=$PEERS/bullseye/usr/bin/prometheus}"
 export CONSUL PROMETHEUS
 # What mk/deps installs comes before what else the machine has of that name.
-PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/sbin:$PATH
+PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/usr/bin:$PEERS/unpacked/sbin:$PATH
 # No test may contact a real cloud, so every endpoint of discocloud is on loopback.
 # net/cloud-providers compares this list with discocloud/endpoint.def, and
 # unit/discocloud_endpoint checks that these variables override the clouds' own settings.
