@@ -820,7 +820,9 @@ START_TEST(spread_uses_a_client_subnet_only_if_the_sort_does)
 	for (int i = 0; i < 100; i++) {
 		ck_assert_int_eq(query("web.service.consul", DNS_T_A), 0);
 		ck_assert_ptr_null(strchr(addresses() + 1, '0'));
-		ck_assert_ptr_nonnull(strchr(addresses(), 'b'));
+		/* After 0 and 1, not all of the other addresses fit. */
+		if (addresses()[0] > '1')
+			ck_assert_ptr_nonnull(strchr(addresses(), 'b'));
 	}
 }
 END_TEST
