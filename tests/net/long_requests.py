@@ -135,15 +135,18 @@ def sweep(shape, sure_up_to):
     start = rng.randrange(STEP)
     sizes = [*range(start, 24000, STEP * 40), sure_up_to, sure_up_to + 1,
              *range(sure_up_to - 700 + start, sure_up_to + 2500, STEP)]
-    faults = [(size, why) for size in sizes if (why := fault(shape, size, sure_up_to))]
-    told(not faults, f"port {PORT}: {shape.name}: {len(sizes)} lengths are served or refused",
-         faults[:8])
+    faults = ((size, why) for size in sizes if (why := fault(shape, size, sure_up_to)))
+    first = next(faults, None)
+    told(first is None, f"port {PORT}: {shape.name}: {len(sizes)} lengths are served or refused",
+         first)
 
 
 rng = random.Random(SEED)
 bystander = Connection()
-for each in SHAPES:
-    sweep(each, LIMIT)
-for each in ECHOES:
-    sweep(each, LIMIT // 2)
-told(bystander.request("GET", NODES)[0] == 200, f"port {PORT}: another client stays connected")
+for each in SHAPES + ECHOES:
+    sweep(each, LIMIT // 2 if each in ECHOES else LIMIT)
+    # After a crash the sweep stops, because each further one delays the restart.
+    connected = bystander.request("GET", NODES)[0] == 200
+    if not connected:
+        break
+told(connected, f"port {PORT}: another client stays connected")
