@@ -22,8 +22,9 @@
 struct address_watch {
 	struct ev_timer		*timer;
 	struct address_move	 move[OWN_ADDRESSES];
-	struct strs		 last;		/* see return_to_last() */
-	bool			 last_known;	/* gossipd has reported it */
+	char			*last;		/* the last working address */
+	bool			 returned;	/* to that address */
+	struct strs		 late;		/* see return_to_last() */
 	bool			 reached;	/* a member, since the start */
 	unsigned		 grace;		/* 0: too late to return */
 };
@@ -99,18 +100,21 @@ move_if_chosen(struct parent *p, const struct iface_vec *ifaces, const char *to)
 /*
  * An agent that starts before DHCP can choose the address of a second network.
  * It moves once, when it would choose its last working address again.  If it
- * remembers none, it waits for those that its listeners lacked at the start.
+ * has never reached a member, that address is only its first one and may be
+ * wrong.  It then also waits for those that its listeners lacked at the start.
  */
 static void
 return_to_last(struct parent *p, const struct iface_vec *ifaces)
 {
 	struct address_watch *w = p->address_watch;
 
-	if (w->grace == 0 || !w->last_known || p->phase != SUITE_RUNNING)
+	if (w->grace == 0 || w->last == NULL || p->phase != SUITE_RUNNING)
 		return;
 	w->grace -= w->reached;
-	for (size_t i = 0; i < w->last.n; i++)
-		if (move_if_chosen(p, ifaces, w->last.item[i])) {
+	if (!w->returned)
+		w->returned = move_if_chosen(p, ifaces, w->last);
+	for (size_t i = 0; i < w->late.n; i++)
+		if (move_if_chosen(p, ifaces, w->late.item[i])) {
 			w->grace = 0;
 			break;
 		}
@@ -119,20 +123,17 @@ return_to_last(struct parent *p, const struct iface_vec *ifaces)
 void
 address_set_last(struct parent *p, const struct imsg *m)
 {
-	struct address_watch	*w = p->address_watch;
-	char			*ip;
+	struct address_watch *w = p->address_watch;
 
 	if (w == NULL)
 		return;
 	if (m->len == 0)
 		w->reached = true;
-	else if (!w->last_known && m->id == 0) {
-		strs_clear(&w->last);
-		ip = xmemdup_str(m->body, m->len);
-		strs_add(&w->last, ip);
-		free(ip);
+	else if (w->last == NULL) {
+		w->last = xmemdup_str(m->body, m->len);
+		if (m->id == 0)
+			strs_clear(&w->late);
 	}
-	w->last_known = true;
 }
 
 static void
@@ -166,8 +167,8 @@ address_watch_start(struct parent *p)
 	p->address_watch->timer = ev_timer_new(p->ev, on_poll, p);
 	p->address_watch->grace = GRACE_POLLS;
 	for (const struct bound *b = p->bound; b < p->bound + p->nbound; b++)
-		if (b->late && !strs_has(&p->address_watch->last, b->ip))
-			strs_add(&p->address_watch->last, b->ip);
+		if (b->late && !strs_has(&p->address_watch->late, b->ip))
+			strs_add(&p->address_watch->late, b->ip);
 	on_poll(p);
 }
 
@@ -181,7 +182,8 @@ address_watch_stop(struct parent *p)
 	for (i = 0; i < OWN_ADDRESSES; i++)
 		address_move_clear(&p->address_watch->move[i]);
 	ev_timer_free(p->address_watch->timer);
-	strs_clear(&p->address_watch->last);
+	free(p->address_watch->last);
+	strs_clear(&p->address_watch->late);
 	free(p->address_watch);
 	p->address_watch = NULL;
 }

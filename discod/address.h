@@ -11,7 +11,7 @@
 /* Begins to poll the interfaces, except in development mode. */
 void address_watch_start(struct parent *);
 void address_watch_stop(struct parent *);
-/* Takes gossipd's IMSG_LAST_ADDRESS.  Its ID is 1 if none was remembered. */
+/* Takes gossipd's IMSG_LAST_ADDRESS.  Its ID is 1 if that is unconfirmed. */
 void address_set_last(struct parent *, const struct imsg *);
 
 #endif

@@ -25,14 +25,14 @@
 static void
 send_last_address(struct gossipd *g)
 {
-	const bool	 is_new = *snapshot_address(g->lan.snapshot) == '\0';
+	struct snapshot	*s = g->lan.snapshot;
 	const char	*ip;
 
-	if (is_new)
-		snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr);
-	ip = snapshot_address(g->lan.snapshot);
-	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, is_new, ip,
-	    strlen(ip), -1);
+	if (*snapshot_address(s) == '\0')
+		snapshot_set_address(s, g->agent.advertise_addr, false);
+	ip = snapshot_address(s);
+	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS,
+	    !snapshot_address_is_confirmed(s), ip, strlen(ip), -1);
 }
 
 static void
@@ -42,7 +42,7 @@ confirm_address(struct gossipd *g)
 		return;
 	g->address_works = true;
 	snapshot_rejoined(g->lan.snapshot);
-	snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr);
+	snapshot_set_address(g->lan.snapshot, g->agent.advertise_addr, true);
 	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, 0, NULL, 0, -1);
 }
 

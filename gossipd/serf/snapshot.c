@@ -15,6 +15,7 @@
 #define LINE_MAX_LEN	1024
 /* For Consul, these lines are comments. */
 #define OWN_ADDRESS	"# address: "
+#define FIRST_ADDRESS	"# first address: "
 #define OUTSIDE		"# outside: "
 
 struct known {
@@ -40,6 +41,7 @@ struct snapshot {
 	struct serf_clocks	clock;
 	bool			left, outside;
 	char			address[INET6_ADDRSTRLEN];
+	bool			confirmed;	/* the address */
 	struct wbuf		pending;
 };
 
@@ -128,6 +130,13 @@ after(char *line, const char *key, char **rest)
 }
 
 static void
+keep_address(struct snapshot *s, const char *ip, bool confirmed)
+{
+	(void)strlcpy(s->address, ip, sizeof(s->address));
+	s->confirmed = confirmed;
+}
+
+static void
 replay_line(struct snapshot *s, char *line, bool rejoin_after_leave)
 {
 	char		*rest, *blank;
@@ -150,7 +159,9 @@ replay_line(struct snapshot *s, char *line, bool rejoin_after_leave)
 	else if (after(line, "query-clock: ", &rest))
 		s->clock.query = strtoull(rest, NULL, 10);
 	else if (after(line, OWN_ADDRESS, &rest))
-		(void)strlcpy(s->address, rest, sizeof(s->address));
+		keep_address(s, rest, true);
+	else if (after(line, FIRST_ADDRESS, &rest))
+		keep_address(s, rest, false);
 	else if (after(line, OUTSIDE, &rest))
 		s->outside = strcmp(rest, "yes") == 0 && !rejoin_after_leave;
 	else if (strcmp(line, "leave") == 0 && !rejoin_after_leave) {
@@ -269,7 +280,8 @@ static void
 write_own_state(const struct snapshot *s, struct wbuf *w)
 {
 	if (s->address[0] != '\0')
-		wb_printf(w, OWN_ADDRESS "%s\n%s", s->address,
+		wb_printf(w, "%s%s\n%s",
+		    s->confirmed ? OWN_ADDRESS : FIRST_ADDRESS, s->address,
 		    s->outside ? OUTSIDE "yes\n" : "");
 }
 
@@ -279,12 +291,18 @@ snapshot_address(const struct snapshot *s)
 	return s->address;
 }
 
-void
-snapshot_set_address(struct snapshot *s, const char *ip)
+bool
+snapshot_address_is_confirmed(const struct snapshot *s)
 {
-	if (strcmp(s->address, ip) == 0)
+	return s->confirmed;
+}
+
+void
+snapshot_set_address(struct snapshot *s, const char *ip, bool confirmed)
+{
+	if (strcmp(s->address, ip) == 0 && s->confirmed == confirmed)
 		return;
-	(void)strlcpy(s->address, ip, sizeof(s->address));
+	keep_address(s, ip, confirmed);
 	write_own_state(s, &s->pending);
 }
 

@@ -35,7 +35,9 @@ void snapshot_leave(struct snapshot *);
 
 /* Returns this node's last working IP address, or "".  A leave keeps it. */
 const char *snapshot_address(const struct snapshot *);
-void snapshot_set_address(struct snapshot *, const char *ip);
+/* An address is confirmed once the node has reached a member from it. */
+bool snapshot_address_is_confirmed(const struct snapshot *);
+void snapshot_set_address(struct snapshot *, const char *ip, bool confirmed);
 /*
  * Returns true if the node left in an earlier run, without rejoin_after_leave,
  * and snapshot_rejoined() has not been called since.  A replayed snapshot with

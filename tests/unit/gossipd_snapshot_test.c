@@ -133,6 +133,7 @@ START_TEST(only_an_old_snapshot_without_other_members_counts_as_a_leave)
 	ck_assert(!is_outside(SELF, true));
 	ck_assert(!is_outside(SELF OTHER, false));
 	ck_assert(!is_outside(SELF "# address: 10.0.0.2\n", false));
+	ck_assert(!is_outside(SELF "# first address: 10.0.0.2\n", false));
 }
 END_TEST
 
