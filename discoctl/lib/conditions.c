@@ -68,6 +68,25 @@ conditions_brief(struct ctl *c, struct strs *lines)
 }
 
 static bool
+is_invalid_agent_token(const struct condition *x)
+{
+	return is_kind(x, CONDITION_TOKEN_INVALID) &&
+	    str_equal(x->subject, "agent");
+}
+
+bool
+conditions_agent_token_is_invalid(struct ctl *c)
+{
+	struct strs	lines = { 0 };
+	bool		invalid;
+
+	add_lines(c, CONDITIONS_NODE_PATH, is_invalid_agent_token, &lines);
+	invalid = lines.n > 0;
+	strs_clear(&lines);
+	return invalid;
+}
+
+static bool
 is_not_in_effect(const struct condition *x)
 {
 	static const enum condition_kind kinds[] = {

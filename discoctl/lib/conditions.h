@@ -20,6 +20,8 @@ int conditions_decode(const struct answer *, struct condition_report *);
 void conditions_brief(struct ctl *, struct strs *lines);
 /* The same for this node's definitions and edits that have no effect. */
 void conditions_not_in_effect(struct ctl *, struct strs *lines);
+/* Returns true if this node reports that its agent token does not exist. */
+bool conditions_agent_token_is_invalid(struct ctl *);
 bool conditions_have(const struct condition_report *, enum condition_kind);
 /* Returns true if a request to the servers could wait for a long time. */
 bool conditions_show_outage(const struct condition_report *);

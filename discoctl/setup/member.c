@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "common/types/msg.h"
+#include "discoctl/lib/conditions.h"
 #include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/member.h"
 
@@ -148,11 +149,15 @@ is_in_catalog_or_refused(struct ctl *c, void *arg)
  * has kept its token, waiting cannot help.
  */
 static bool
-wait_for_catalog(struct local_agent *a, struct own_node *n)
+wait_for_catalog(struct local_agent *a, const struct control_request *q,
+    struct own_node *n)
 {
 	if (!local_agent_wait(a, "this node is in the catalog",
 	    a->changed ? is_in_catalog : is_in_catalog_or_refused, n))
 		return false;
+	/* On a server, root's request does not use the agent's token. */
+	if (n->server && !a->changed && q->action == CONTROL_JOIN)
+		n->token_unknown = conditions_agent_token_is_invalid(a->ctl);
 	return !n->token_unknown || local_agent_fail(a, "the servers do not "
 	    "recognize this agent's token; to replace it, remove any "
 	    "acl.tokens.agent from the configuration, and join with a ticket "
@@ -183,7 +188,7 @@ member_become(struct local_agent *a, struct control_request *q,
     struct own_node *n)
 {
 	q->knows_server = knows_server(a);
-	return local_agent_request(a, q) && wait_for_catalog(a, n) &&
+	return local_agent_request(a, q) && wait_for_catalog(a, q, n) &&
 	    (!n->voter || q->action == CONTROL_CREATE ||
 	    local_agent_wait(a, "this server is a voter", is_voter, n));
 }
