@@ -271,8 +271,8 @@ check_next_start(const struct parent *p, int fd,
 	if (cause == NULL)
 		return NULL;
 	xasprintf(&text, "the agent runs, but its next start would fail: %s%s",
-	    cause, q->confirm ? "; to replace its credentials, first stop the "
-	    "agent" : "");
+	    cause, q->confirm ? "; correct that, or, if its credentials are "
+	    "damaged, first stop the agent and then join again" : "");
 	free(cause);
 	if (q->confirm)
 		return text;
