@@ -4,7 +4,8 @@
   ansible.builtin.command: discoctl operator autopilot state -format=json
   register: autopilot
   vars:
-    state: "{{ autopilot.stdout | from_json }}"
+    # Ansible evaluates this even if the command has failed.
+    state: "{{ autopilot.stdout | from_json if autopilot.rc == 0 else {} }}"
     joined: "{{ groups.disco_servers | map('extract', hostvars) | selectattr('new_member', 'defined') | list | length }}"
   until: >-
     autopilot.rc == 0 and state.Healthy and
