@@ -18,10 +18,11 @@
     msg: A real run would {{ 'create the cluster here' if inventory_hostname == founder else 'enroll this host' }}.
   changed_when: true
   when: ansible_check_mode and (not enrolled or inventory_hostname == founder)
+# Ansible replaces the script's name in the arguments too, so it needs the "./".
 - name: Create the cluster
   ansible.builtin.script:
     cmd: >-
-      host.sh create {{ identity_config | to_json | quote }}
+      ./host.sh create {{ identity_config | to_json | quote }}
       {{ '-enable-dns' if disco_enable_dns | default(true) | bool else '' }}
     executable: /bin/sh
   when: inventory_hostname == founder
@@ -47,5 +48,5 @@
       no_log: true
     - name: Join the cluster
       ansible.builtin.script:
-        cmd: host.sh join {{ identity_config | to_json | quote }}
+        cmd: ./host.sh join {{ identity_config | to_json | quote }}
         executable: /bin/sh

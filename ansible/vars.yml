@@ -28,8 +28,10 @@ issuer: "{{ (working_servers + enrolled_servers + [founder]) | first }}"
 
 # ---- the configuration ----
 
+# JSON turns dates into strings.  With a date, Ansible would make the whole value a string.
 full_config: >-
-  {{ ({'snapshot_interval': '1h'} if 'disco_servers' in group_names else {}) | combine(disco_config | default({})) }}
+  {{ ({'snapshot_interval': '1h'} if 'disco_servers' in group_names else {}) | combine(disco_config | default({}))
+  | to_json | from_json }}
 
 # A host enrolls with only the keys for its identity and address.  Other keys
 # can need the CA, or would open the API before it has ACLs.
