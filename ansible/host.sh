@@ -8,6 +8,7 @@ staged=/etc/disco/.ansible-staged.json	# the agent reads no hidden file
 fallback=/etc/disco/.ansible-fallback.json	# exists until a change has started
 creating=/var/lib/disco/ansible-creating	# exists until the cluster is finished
 credentials=/var/lib/disco/secure/state.json
+lock=/run/disco-ansible.lock
 package=/var/cache/disco.deb
 ticket=/run/disco-ansible.ticket
 
@@ -89,8 +90,10 @@ wait_for_server() {
 
 # Restarts the agent with the staged configuration, or returns to the previous one.
 restart() {
+	# An interrupted run may still be here, or may have cut the agent off.
+	umask 077 && exec 9>$lock && flock 9 || return 1
 	verify=true
-	! reaches_server || verify=wait_for_server
+	if [ -e $fallback ] || reaches_server; then verify=wait_for_server; fi
 	if [ ! -e $fallback ]; then
 		[ -e $config ] || write_config {} || return 1
 		ln $config $fallback || return 1
