@@ -9,7 +9,7 @@
 - name: Count the server as a member
   ansible.builtin.set_fact:
     new_member: true
-  when: inventory_hostname not in enrolled_servers and not ansible_check_mode
+  when: inventory_hostname not in enrolled_servers + silent_servers and not ansible_check_mode
 
 - name: Upgrade and configure the server
   when: (outdated or needs_restart) and (enrolled or not ansible_check_mode)
