@@ -26,8 +26,8 @@ struct conn {
 	const char		*uri;		/* of the latest request */
 	size_t			 uri_len;	/* before it was decoded */
 	char			*query;		/* in its head, or NULL */
-	char			 query_first;	/* see hide_query() */
 	struct peer		*peer;		/* NULL on the Unix socket */
+	char			 query_first;	/* see hide_query() */
 	bool			 apart;		/* The peer is in tls_peers. */
 	struct limit_share	 origin;	/* in the server's limit */
 	struct limit_share	 share;		/* in its address's limit */
