@@ -339,7 +339,8 @@ publish(struct server *srv, const struct choice *c)
 
 /*
  * cluster is the ID that the chosen servers' log would have.  A faster server
- * may already have begun that very log.
+ * may already have begun that very log.  Once it has more entries, this server
+ * must get them from a leader, because its own disk may have been put back.
  */
 static enum objection
 objection_to_choice(struct server *srv, const struct member *m,
@@ -349,8 +350,8 @@ objection_to_choice(struct server *srv, const struct member *m,
 
 	membership_ask(srv, m, AGAIN_MS);
 	if (id->is.servers > 0)
-		return c->n > 0 && id->is.cluster == cluster ? NO_OBJECTION :
-		    HAS_LOG;
+		return c->n > 0 && id->is.cluster == cluster &&
+		    id->is.last_index <= 1 ? NO_OBJECTION : HAS_LOG;
 	if (!is_fresh(srv, id))
 		return IS_SILENT;
 	if (strmap_get(&m->tags, "bootstrap") != NULL)
