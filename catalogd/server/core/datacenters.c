@@ -123,6 +123,12 @@ datacenters_own(const struct datacenters *d)
 }
 
 bool
+datacenters_listed(const struct datacenters *d)
+{
+	return d->told;
+}
+
+bool
 datacenters_known(const struct datacenters *d, const char *name)
 {
 	struct wan_server	*s;

@@ -18,6 +18,8 @@ void datacenters_end(struct datacenters *);
 void datacenters_member(struct datacenters *, const struct member *);
 
 const char *datacenters_own(const struct datacenters *);
+/* Returns true once gossipd has sent a whole list of members. */
+bool datacenters_listed(const struct datacenters *);
 /* Is there one of that name?  Before the first whole list: it may be. */
 bool datacenters_known(const struct datacenters *, const char *name);
 /* Adds the gossip addresses of this datacenter's servers in the WAN pool. */

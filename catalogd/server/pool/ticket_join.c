@@ -354,6 +354,10 @@ check_new_datacenter(const struct gossip_call *c, bool acl)
 	if (!c->g->wan)
 		return xstrdup("the primary's server is not in the WAN pool; "
 		    "set ports.serf_wan there");
+	if (!datacenters_listed(c->g->dcs))
+		return xstrdup("the primary's server has just started, and does "
+		    "not know the other datacenters yet; try the same ticket "
+		    "again in a few seconds");
 	if (datacenters_known(c->g->dcs, q->founds))
 		xasprintf(&error, "the datacenter %s already exists; add a "
 		    "server with a ticket from there, or remove its lost "
