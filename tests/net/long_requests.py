@@ -9,6 +9,7 @@ import random
 import socket
 import ssl
 import sys
+import threading
 
 from told import DEADLINE_S, told
 
@@ -114,7 +115,12 @@ def fault(shape, size, sure_up_to):
     if method == "DELETE":
         bystander.request("PUT", KEY, "x")
     connection = Connection()
-    connection.send(compose(shape, size, value) + SHORT * shape.behind)
+    # Python 3.13 leaves the error of a failed TLS write in its thread, and would raise it
+    # in a later read of the bystander.
+    sender = threading.Thread(target=connection.send,
+                              args=[compose(shape, size, value) + SHORT * shape.behind])
+    sender.start()
+    sender.join()
     status = connection.response()[0]
     served = status == shape.status
     behind = [connection.response()[0] for _ in range(shape.behind if served else 0)]
