@@ -15,6 +15,7 @@ FOREIGN = {
     "connect.sidecar_image",
     "grpc_address", "nomad_job", "raw_exec", "shutdown_delay", "sidecar_task",  # Nomad
     "-templated-policy-file",  # Consul
+    "proxy_pass",  # nginx
     "-flto", "-o", "-internal", "-proxy", "-sidecar-proxy",
     "accepted_payload_size", "close_notify", "ft_fs", "root_squash",
 }
@@ -31,6 +32,8 @@ def fold(name):
 @functools.cache
 def source_words():
     texts = [Path("rc.d/disco-move").read_text()]
+    for file in Path("ansible").glob("*.yml"):
+        texts += re.findall(r"\bdisco_\w+", file.read_text())
     for folder in ["common", *(page.stem for page in Path("man").glob("*.8"))]:
         texts += [file.read_text() for file in Path(folder).rglob("*.def")]
         for file in Path(folder).rglob("*.[ch]"):
