@@ -80,6 +80,14 @@ verdict_add(struct verdict *v, const struct member *m, enum objection o)
 		*v = (struct verdict){ o, m->name };
 }
 
+/* Returns true if this is one of several servers, and another began first. */
+static bool
+is_ordinary(const struct server *srv, enum objection o)
+{
+	return (o == HAS_LOG || o == OTHER_FOUNDER) &&
+	    srv->agent.bootstrap_expect > 1 && srv->membership->restore == NULL;
+}
+
 /* Logs why this server begins no log, but repeats a reason only rarely. */
 static void
 log_objection(struct server *srv, const struct verdict *v)
@@ -95,7 +103,8 @@ log_objection(struct server *srv, const struct verdict *v)
 	r->objection_ms = ev_now(srv->ev);
 	remedy = condition_text(str_or(objections[v->objection].remedy, ""),
 	    v->name, NULL);
-	log_warnx("raft: not %s: server %s %s%s%s", r->restore != NULL ?
+	(is_ordinary(srv, v->objection) ? log_info : log_warnx)(
+	    "raft: not %s: server %s %s%s%s", r->restore != NULL ?
 	    "restoring the backup" : "creating a new cluster", v->name, why,
 	    *remedy != '\0' ? ". " : "", remedy);
 	free(remedy);
