@@ -422,13 +422,25 @@ apply_result(struct check *c, const char *status, const char *output,
 	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
 }
 
+/*
+ * A warning is not enough for an extra run, which usually precedes the
+ * application's start.  Many scripts exit with 1 until then.
+ */
+static bool
+is_success(const struct check *c, const char *status)
+{
+	if (hurry_is_extra(&c->hurry, &c->sched))
+		return str_equal(status, passing);
+	return status != NULL && strcmp(status, critical) != 0;
+}
+
 static void
 on_result(const char *status, const char *output, void *arg)
 {
 	struct check	*c = arg;
 	struct checks	*cs = c->checks;
 	uint64_t	 now = ev_now(cs->ev);
-	bool		 success = status != NULL && strcmp(status, critical) != 0;
+	bool		 success = is_success(c, status);
 	bool		 ignored;
 
 	release_slot(c);
@@ -437,8 +449,8 @@ on_result(const char *status, const char *output, void *arg)
 	report_to_restart(c);
 	if (!ignored)
 		apply_result(c, status, output, now);
-	else if (status != NULL)
-		count(c, status);
+	else if (str_equal(status, critical))
+		count(c, status);	/* "maint -wait" would accept a warning */
 	hurry_schedule(&c->hurry, &cs->sched, &c->sched, now);
 	arm(cs);
 }

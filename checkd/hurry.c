@@ -7,8 +7,8 @@
 #define BACKOFF		10	/* The pause grows by this part of the wait. */
 
 /* Another rule may have moved the run forward again, which makes it its own. */
-static bool
-is_extra(const struct hurry *h, const struct sched_entry *e)
+bool
+hurry_is_extra(const struct hurry *h, const struct sched_entry *e)
 {
 	return h->extra_ms != 0 && h->extra_ms == e->due_ms;
 }
@@ -36,7 +36,7 @@ hurry_schedule(struct hurry *h, struct sched *s, struct sched_entry *e,
 		at = now;
 	if (at >= e->due_ms)
 		return;
-	if (!is_extra(h, e))
+	if (!hurry_is_extra(h, e))
 		h->displaced_ms = e->due_ms;
 	h->extra_ms = at;
 	sched_advance(s, e, at);
@@ -58,7 +58,7 @@ bool
 hurry_run_ended(struct hurry *h, struct sched *s, struct sched_entry *e,
     bool success, uint64_t now)
 {
-	const bool	ignored = !success && is_extra(h, e);
+	const bool	ignored = !success && hurry_is_extra(h, e);
 
 	h->succeeded = success ? h->run_wait : 0;
 	h->ended_ms = now;

@@ -30,6 +30,8 @@ void hurry_schedule(struct hurry *, struct sched *, struct sched_entry *,
 /* Another rule needs the check to run now, so that run's failure counts. */
 void hurry_yield(struct hurry *);
 
+/* Returns true if the run that is scheduled or running is an extra one. */
+bool hurry_is_extra(const struct hurry *, const struct sched_entry *);
 void hurry_run_began(struct hurry *);
 /*
  * Returns true if an extra run has failed.  The entry is then back in the
