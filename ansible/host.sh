@@ -76,8 +76,12 @@ join() { # IDENTITY
 	enroll "$1" discoctl cluster join $ticket
 }
 
-# This request needs neither a token nor a leader.
-reaches_server() { timeout 20 discoctl catalog datacenters >/dev/null 2>&1; }
+# This request needs neither a token nor a leader.  If http_config.block_endpoints
+# rejects it, the agent's start has to suffice.
+reaches_server() {
+	reply=$(timeout 20 discoctl catalog datacenters 2>&1) ||
+	    case $reply in *'Endpoint is blocked'*) ;; *) return 1 ;; esac
+}
 
 # A client with the wrong datacenter starts, but finds no server.
 wait_for_server() {
