@@ -4,6 +4,7 @@
 
 - name: Prepare the hosts
   hosts: disco_servers:disco_clients
+  strategy: linear  # for run_once
   become: true
   gather_facts: false
   vars_files: [vars.yml]
@@ -77,6 +78,7 @@
 
 - name: Set up the clients and check the servers
   hosts: disco_servers:disco_clients
+  strategy: linear  # for run_once
   become: true
   gather_facts: false
   vars_files: [vars.yml]
