@@ -22,6 +22,7 @@ status() {
 	esac
 	[ -e $credentials ] || return 0
 	echo enrolled
+	echo "datacenter $(sed -n 's/^ *"datacenter": "\([^"]*\)".*/\1/p' $credentials)"
 	[ ! -e $creating ] || echo creating
 	[ ! -e $fallback ] || echo restarting
 	case $(systemctl is-active disco) in activating | failed) echo failing && return ;; esac
