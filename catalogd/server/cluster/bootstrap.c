@@ -341,6 +341,8 @@ publish(struct server *srv, const struct choice *c)
 		return;
 	srv->membership->set_hash = c->hash;
 	membership_forget(srv);
+	/* All servers are silent now, and need time to respond again. */
+	srv->membership->barred_ms = 0;
 	/* Another server may now write this one's Raft ID into its log. */
 	if (is_chosen(c, srv->agent.node_id))
 		replica_store_id(srv->replica);
