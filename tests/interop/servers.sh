@@ -7,7 +7,7 @@
 # below explains, and nothing else.
 
 case $SERVERS in
-disco)	AGENTS=consul SCMD=$BIN/discoctl ACMD=$CONSUL AGAIN='2|3' ;;
+disco)	AGENTS=consul SCMD=$BIN/discoctl ACMD=$CONSUL AGAIN='2|3|4' ;;
 consul)	AGENTS=disco SCMD=$CONSUL ACMD=$BIN/discoctl AGAIN=2 ;;
 esac
 JOINS="-retry-join 10.0.0.2 -retry-join 10.0.0.3 -retry-join 10.0.0.4"
@@ -431,8 +431,9 @@ touch "$T/judged"
 
 check "node4 registered each service once" is "api 1, cron 1, web 1" synced node4
 # After a kill Consul's agent may run its checks before it has heard of a server,
-# and then registers all it has without looking first.
-AGAIN="($AGAIN$(if_late node5 '|4'))"
+# and then registers all it has without looking first.  After a leave it can do that too.
+# Its comparison then follows at once, as a stale read that may miss those registrations.
+AGAIN="($AGAIN$(if_late node5 '|5'))"
 check "node5 did, and when it came back" sh -c "echo '$(synced node5)' | grep -Eqx 'batch $AGAIN, db $AGAIN, web $AGAIN' || { echo '$(synced node5)'; false; }"
 
 say "logs"
