@@ -39,8 +39,10 @@ def start(node, method, path, body=b"", token=ADMIN, source=None):
     """Sends a request from the source host, and returns its connection."""
     print(ascii((node, source, token == ADMIN, method, path, body)), file=JOURNAL)
     connection = http.client.HTTPConnection(node.address if source else "127.0.0.1", 8500, HANGS_S)
-    (source or node).inside(connection.request, method, "/v1/" + path, body,
-                            {"X-Consul-Token": token})
+    # An agent that refuses the head responds and closes without reading the body.
+    with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+        (source or node).inside(connection.request, method, "/v1/" + path, body,
+                                {"X-Consul-Token": token})
     return connection
 
 
