@@ -14,7 +14,7 @@
         src: "{{ disco_package }}"
         dest: /var/cache/disco.deb
         mode: "0644"
-      register: copied
+      register: _copied
     - name: Read the host's status
       ansible.builtin.import_tasks: status.yml
     # This asks all servers, even with --limit, so that a new or reinstalled
@@ -26,30 +26,30 @@
         executable: /bin/sh
       delegate_to: "{{ item }}"
       loop: "{{ groups.disco_servers if inventory_hostname == ansible_play_hosts[0] else [] }}"
-      register: survey
+      register: _survey
       ignore_unreachable: true
       failed_when: false
       changed_when: false
       check_mode: false
     - name: Share the servers' replies  # noqa: run-once[task]
       ansible.builtin.set_fact:
-        replies: "{{ survey.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
+        _replies: "{{ _survey.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
       run_once: true
     - name: Stop if there is no cluster and this run must not create one
       ansible.builtin.fail:
         msg: >-
           No server that responds belongs to a cluster.
-          {{ 'To rule out a second cluster, these must respond too: ' ~ silent_servers | join(', ')
-          if silent_servers else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
-      when: not enrolled and not issuer
+          {{ 'To rule out a second cluster, these must respond too: ' ~ _silent_servers | join(', ')
+          if _silent_servers else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
+      when: not _enrolled and not _issuer
     - name: Report that a real run would install the package
       ansible.builtin.debug:
         msg: A real run would install {{ disco_package }}.
       changed_when: true
-      when: ansible_check_mode and outdated
+      when: ansible_check_mode and _outdated
     - name: Install the package on the clients and on new servers
       ansible.builtin.import_tasks: package.yml
-      when: not enrolled or 'disco_servers' not in group_names
+      when: not _enrolled or 'disco_servers' not in group_names
 
 # The leader comes last, so that an upgrade causes only one election.
 - name: Set up one server at a time
@@ -63,7 +63,7 @@
       ansible.builtin.import_tasks: status.yml
     - name: Set up a server that is not the leader
       ansible.builtin.include_tasks: server.yml
-      when: not comes_last
+      when: not _comes_last
 
 - name: Set up the leader
   hosts: disco_servers
@@ -74,7 +74,7 @@
   tasks:
     - name: Set up the server that was the leader
       ansible.builtin.include_tasks: server.yml
-      when: comes_last
+      when: _comes_last
 
 - name: Set up the clients and check the servers
   hosts: disco_servers:disco_clients
@@ -85,10 +85,10 @@
   tasks:
     - name: Enable DNS lookups on request  # noqa: run-once[task]
       ansible.builtin.command: discoctl acl enable-dns
-      delegate_to: "{{ issuer or groups.disco_servers[0] }}"
+      delegate_to: "{{ _issuer or groups.disco_servers[0] }}"
       run_once: true
-      register: lookups
-      changed_when: "'Nothing changed.' not in lookups.stdout"
+      register: _lookups
+      changed_when: "'Nothing changed.' not in _lookups.stdout"
       when: disco_enable_dns | default(false) | bool
     - name: Set up a client
       when: "'disco_servers' not in group_names"
@@ -100,15 +100,15 @@
     - name: Validate the configuration, including the files of others
       ansible.builtin.command: discoctl validate -quiet /etc/disco
       changed_when: false
-      when: left_out is not defined
+      when: _left_out is not defined
     - name: Report the servers that were skipped
       ansible.builtin.fail:
         msg: "{{ inventory_hostname }} was skipped.  Run the playbook again when all servers are healthy."
-      when: left_out is defined
+      when: _left_out is defined
     - name: Check that each server has a leader
       ansible.builtin.command: discoctl operator autopilot state
-      register: reply
-      until: reply.rc == 0
+      register: _reply
+      until: _reply.rc == 0
       retries: "{{ disco_retries | default(60) }}"
       delay: 2
       changed_when: false

@@ -3,4 +3,4 @@
   ansible.builtin.script:
     cmd: host.sh restart
     executable: /bin/sh
-  when: needs_restart
+  when: _needs_restart

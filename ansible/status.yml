@@ -3,6 +3,6 @@
   ansible.builtin.script:
     cmd: host.sh status
     executable: /bin/sh
-  register: status
+  register: _status
   changed_when: false
   check_mode: false
