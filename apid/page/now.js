@@ -144,13 +144,17 @@ function announce(was, is, say) {
 			say(p.name + " has recovered");
 }
 
-/* The first argument is as for problems().  sums is null if all has every service. */
-function totals({ bad, failing, all }, sums, leader) {
+/* The first two arguments are as for problems().  sums is null if all has every service. */
+function totals(critical, { bad, failing, all }, sums, leader) {
 	const owners = ownersOf(bad, all);
 	const instances = (services, of = s => s.InstanceCount) => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : of(s)), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
+	const paused = critical.filter(isMaintenance), services = group(paused, "ServiceName");
+	const nodes = group(paused.filter(c => c.ServiceID === ""), "Node");
+	/* bad and failing arrive separately, so their difference alone can be a new failure. */
+	const hasMaintenance = s => services.has(s.Name) || (s.Nodes ?? []).some(n => nodes.has(n));
 	/* Maintenance counts as failing if it leaves no healthy instance. */
-	const planned = instances(bad, s => s.InstanceCount >= all.get(s.Name)?.InstanceCount ? 0 :
+	const planned = instances(bad, s => !hasMaintenance(s) || s.InstanceCount >= all.get(s.Name)?.InstanceCount ? 0 :
 		Math.max(0, s.InstanceCount - instanceCount(failing, s.Name)));
 
 	return [tile("Services", sums?.rows ?? all.size - owners.size, "#/services"),
@@ -186,7 +190,7 @@ export async function now(v) {
 		const led = leader !== "";
 
 		if (!Object.values(counts).includes(null) && leader !== undefined)
-			put(tiles, totals(counts, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
+			put(tiles, totals(critical ?? [], counts, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
 		if (critical === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";

@@ -131,6 +131,14 @@ def maintenance():
         register(node, "http", status="passing")
     b.go("/ui/")
     b.reload()
+    shows("nothing fails yet", "Failing instances\n0")
+    # The page gets no more responses to its request for what is not in maintenance.
+    b.js("""const original = fetch;
+        window.fetch = (url, options) => String(url).includes("_maintenance") ? new Promise(() => {}) : original(url, options);""")
+    register("m3", "http")
+    shows("a late response does not make a failure look like maintenance", "Failing instances\n1")
+    register("m3", "http", status="passing")
+    b.reload()
     register("m1", "_service_maintenance:shop")
     register("m1", "http")
     register("m2", "_node_maintenance", "")
