@@ -108,14 +108,16 @@ part_long-rolling() {
 
 upgrade_from() { step "from-$1" env RELEASE="$1" tests/run "$BUILD" net/upgrade-secure lifecycle "${@:2}"; }
 part_long-releases() {
-	local release
+	local release next=previous
 	upgrade_from 22faddd0 net/downgrade-secure net/previous-responses net/newer-entries
 	upgrade_from 4d18d001 net/downgrade-secure net/previous-responses
 	upgrade_from a281ea86 net/downgrade-secure net/previous-responses
 	upgrade_from 07b78198 net/downgrade-secure net/previous-responses
 	upgrade_from 245f359f net/downgrade-secure
 	upgrade_from 219c8352
-	for release in previous 22faddd0 4d18d001 a281ea86 07b78198 245f359f; do
-		step "tests-of-$release" tests/of-release "$BUILD" $release
+	step tests-of-previous tests/of-release "$BUILD" previous
+	for release in 22faddd0 4d18d001 a281ea86 07b78198 245f359f; do
+		step "tests-of-$release" tests/of-release -u $next "$BUILD" $release
+		next=$release
 	done
 }
