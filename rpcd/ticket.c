@@ -38,6 +38,7 @@
 
 #include "common/pki/enrollment.h"
 #include "common/pki/identity.h"
+#include "common/pki/trust.h"
 #include "common/pki/x509.h"
 #include "common/privsep/helper.h"
 #include "common/pki/ticket.h"
@@ -202,7 +203,7 @@ verify(STACK_OF(X509) *roots, STACK_OF(X509) *chain)
 	if (ctx != NULL && X509_STORE_CTX_init(ctx, NULL, sk_X509_value(chain,
 	    0), chain) == 1) {
 		X509_STORE_CTX_set0_trusted_stack(ctx, roots);
-		why = X509_verify_cert(ctx) == 1 ? NULL :
+		why = trust_verify_peer(ctx, NULL) == 1 ? NULL :
 		    X509_verify_cert_error_string(X509_STORE_CTX_get_error(
 		    ctx));
 	}

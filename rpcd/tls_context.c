@@ -170,6 +170,7 @@ configure(SSL_CTX *ctx, const struct conf_tls *c, bool server, bool verify)
 	if (verify) {
 		SSL_CTX_set_verify(ctx,
 		    SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+		SSL_CTX_set_cert_verify_callback(ctx, trust_verify_peer, NULL);
 		/* Without a CA, every peer is refused. */
 		if (!str_empty(c->ca) && !load_cas(ctx, c->ca))
 			return "cannot load the CA certificates";

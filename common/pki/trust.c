@@ -67,6 +67,56 @@ trust_set_rules(X509_STORE *store)
 	X509_STORE_set_verify_cb(store, on_verify);
 }
 
+static bool
+has_trusted_issuer(X509_STORE_CTX *ctx, X509 *cert)
+{
+	X509	*issuer = NULL;
+
+	if (X509_STORE_CTX_get_get_issuer(ctx)(&issuer, ctx, cert) != 1)
+		return false;
+	X509_free(issuer);
+	return true;
+}
+
+/* Moves those that lead to a trusted CA to the front, the nearest first. */
+static void
+sort_by_distance(X509_STORE_CTX *ctx, STACK_OF(X509) *certs)
+{
+	X509	*cert, *issuer;
+	int	 sorted = 0;
+
+	/* The first round stands for the trusted CAs. */
+	for (int round = -1; round < sorted; round++) {
+		issuer = round == -1 ? NULL : sk_X509_value(certs, round);
+		for (int i = sorted; i < sk_X509_num(certs); i++) {
+			cert = sk_X509_value(certs, i);
+			if (issuer == NULL ? !has_trusted_issuer(ctx, cert) :
+			    X509_check_issued(issuer, cert) != X509_V_OK)
+				continue;
+			(void)sk_X509_delete(certs, i);
+			(void)sk_X509_insert(certs, cert, sorted++);
+		}
+	}
+}
+
+int
+trust_verify_peer(X509_STORE_CTX *ctx, void *unused)
+{
+	STACK_OF(X509)	*sent = X509_STORE_CTX_get0_untrusted(ctx), *sorted;
+	int		 rc;
+
+	(void)unused;
+	/* A leaf with one intermediate has only one path. */
+	if (sk_X509_num(sent) <= 2 || (sorted = sk_X509_dup(sent)) == NULL)
+		return X509_verify_cert(ctx) == 1;
+	sort_by_distance(ctx, sorted);
+	X509_STORE_CTX_set0_untrusted(ctx, sorted);
+	rc = X509_verify_cert(ctx);
+	X509_STORE_CTX_set0_untrusted(ctx, sent);
+	sk_X509_free(sorted);
+	return rc == 1;
+}
+
 bool
 trust_allows_purpose(X509 *cert, int purpose)
 {

@@ -14,6 +14,13 @@
 
 /* Makes the store verify by these rules. */
 void trust_set_rules(X509_STORE *);
+/*
+ * Like X509_verify_cert(), but with the signature that
+ * SSL_CTX_set_cert_verify_callback() needs.  If several CAs have cross-signed a
+ * root, OpenSSL tries only the certificate that the peer sent first.  This
+ * makes it try one that leads to a trusted CA.
+ */
+int trust_verify_peer(X509_STORE_CTX *, void *unused);
 /* Can a leaf be used for X509_PURPOSE_SSL_CLIENT or X509_PURPOSE_SSL_SERVER? */
 bool trust_allows_purpose(X509 *, int purpose);
 
