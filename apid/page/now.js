@@ -149,10 +149,9 @@ function totals(critical, { bad, failing, all }, sums, leader) {
 	const owners = ownersOf(bad, all);
 	const instances = (services, of = s => s.InstanceCount) => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : of(s)), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
-	const paused = critical.filter(isMaintenance), services = group(paused, "ServiceName");
-	const nodes = group(paused.filter(c => c.ServiceID === ""), "Node");
+	const paused = new Set(critical.filter(isMaintenance).map(c => c.Node.toLowerCase()));
 	/* bad and failing arrive separately, so their difference alone can be a new failure. */
-	const hasMaintenance = s => services.has(s.Name) || (s.Nodes ?? []).some(n => nodes.has(n));
+	const hasMaintenance = s => (s.Nodes ?? []).some(n => paused.has(n.toLowerCase()));
 	/* Maintenance counts as failing if it leaves no healthy instance. */
 	const planned = instances(bad, s => !hasMaintenance(s) || s.InstanceCount >= all.get(s.Name)?.InstanceCount ? 0 :
 		Math.max(0, s.InstanceCount - instanceCount(failing, s.Name)));
