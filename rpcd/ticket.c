@@ -197,17 +197,20 @@ read_certs(const char *text, size_t len)
 static const char *
 verify(STACK_OF(X509) *roots, STACK_OF(X509) *chain)
 {
+	X509_STORE	*store = X509_STORE_new();
 	X509_STORE_CTX	*ctx = X509_STORE_CTX_new();
 	const char	*why = "out of memory";
+	bool		 ready = store != NULL && ctx != NULL;
 
-	if (ctx != NULL && X509_STORE_CTX_init(ctx, NULL, sk_X509_value(chain,
-	    0), chain) == 1) {
-		X509_STORE_CTX_set0_trusted_stack(ctx, roots);
+	for (int i = 0; ready && i < sk_X509_num(roots); i++)
+		ready = X509_STORE_add_cert(store, sk_X509_value(roots, i)) == 1;
+	if (ready && X509_STORE_CTX_init(ctx, store, sk_X509_value(chain, 0),
+	    chain) == 1)
 		why = trust_verify_peer(ctx, NULL) == 1 ? NULL :
 		    X509_verify_cert_error_string(X509_STORE_CTX_get_error(
 		    ctx));
-	}
 	X509_STORE_CTX_free(ctx);
+	X509_STORE_free(store);
 	ERR_clear_error();
 	return why;
 }

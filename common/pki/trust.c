@@ -99,6 +99,23 @@ sort_by_distance(X509_STORE_CTX *ctx, STACK_OF(X509) *certs)
 	}
 }
 
+/* A context can verify only once, so this uses another with the same settings. */
+static bool
+would_verify(X509_STORE_CTX *ctx)
+{
+	X509_STORE_CTX	*trial = X509_STORE_CTX_new();
+	bool		 ok;
+
+	ok = trial != NULL && X509_STORE_CTX_init(trial,
+	    X509_STORE_CTX_get0_store(ctx), X509_STORE_CTX_get0_cert(ctx),
+	    X509_STORE_CTX_get0_untrusted(ctx)) == 1 &&
+	    X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(trial),
+	    X509_STORE_CTX_get0_param(ctx)) == 1 &&
+	    X509_verify_cert(trial) == 1;
+	X509_STORE_CTX_free(trial);
+	return ok;
+}
+
 int
 trust_verify_peer(X509_STORE_CTX *ctx, void *unused)
 {
@@ -109,7 +126,12 @@ trust_verify_peer(X509_STORE_CTX *ctx, void *unused)
 	/* A leaf with one intermediate has only one path. */
 	if (sk_X509_num(sent) <= 2 || (sorted = sk_X509_dup(sent)) == NULL)
 		return X509_verify_cert(ctx) == 1;
-	sort_by_distance(ctx, sorted);
+	/* An error that stayed in the queue would end the connection later. */
+	(void)ERR_set_mark();
+	/* The peer's order comes first, because the shortest path can be invalid. */
+	if (!would_verify(ctx))
+		sort_by_distance(ctx, sorted);
+	(void)ERR_pop_to_mark();
 	X509_STORE_CTX_set0_untrusted(ctx, sorted);
 	rc = X509_verify_cert(ctx);
 	X509_STORE_CTX_set0_untrusted(ctx, sent);

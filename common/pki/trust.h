@@ -17,8 +17,9 @@ void trust_set_rules(X509_STORE *);
 /*
  * Returns 1 if the peer's chain is valid, and otherwise 0.  If several CAs have
  * cross-signed a root, X509_verify_cert() tries only the first certificate.
- * This function chooses one that leads to a trusted CA.  The second argument
- * is for SSL_CTX_set_cert_verify_callback().
+ * If that path is invalid, this function also tries the shortest one to a CA in
+ * the context's store.  The second argument is for
+ * SSL_CTX_set_cert_verify_callback().
  */
 int trust_verify_peer(X509_STORE_CTX *, void *unused);
 /* Can a leaf be used for X509_PURPOSE_SSL_CLIENT or X509_PURPOSE_SSL_SERVER? */

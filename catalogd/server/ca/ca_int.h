@@ -47,10 +47,7 @@ bool ca_is_intermediate(const struct ca_now *);
  * root then has it as its SigningCert, a field that Consul stores but ignores.
  */
 bool ca_hosts_use_intermediate(const struct ca_now *);
-/*
- * Returns true if the certificate was the last to cross-sign the root.  That
- * signature is listed first, because OpenSSL tries no other.
- */
+/* Returns true if the certificate has cross-signed the root. */
 bool ca_leads_to(const char *cert, const struct ca_root *);
 /* Takes the place of a certificate in the second's rate; false: it is full. */
 bool ca_admits(struct server *, const struct ca_options *, struct reply *);

@@ -118,17 +118,6 @@ add_old(const struct server *srv, const struct ca_now *ca, const char *cert,
 	*(struct ca_root *)VEC_ADD(&e->roots) = x;
 }
 
-static void
-put_first(struct strs *list, const char *cert)
-{
-	char	*copy;
-
-	strs_add(list, cert);
-	copy = list->item[list->n - 1];
-	memmove(list->item + 1, list->item, (list->n - 1) * sizeof(copy));
-	list->item[0] = copy;
-}
-
 /* The catalog's roots, the active one signed by that of the files, and behind them
  * those of the files, with what leads from the first to the others. */
 static int
@@ -150,7 +139,7 @@ add_own(const struct server *srv, const struct ca_now *ca,
 		x = VEC_ADD(&e->roots);
 		schema_copy(&ca_root_schema, x, &ca->t.roots.item[i]);
 		if (x->active)
-			put_first(&x->intermediates, cert);
+			strs_add(&x->intermediates, cert);
 	}
 	free(cert);
 	for (at = srv->conf.certs.ca; (cert = ca_next_cert(&at)) != NULL;

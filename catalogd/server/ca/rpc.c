@@ -174,8 +174,10 @@ ca_hosts_use_intermediate(const struct ca_now *ca)
 bool
 ca_leads_to(const char *cert, const struct ca_root *root)
 {
-	return root->intermediates.n > 0 &&
-	    ca_has_signed(cert, root->intermediates.item[0]);
+	for (size_t i = 0; i < root->intermediates.n; i++)
+		if (ca_has_signed(cert, root->intermediates.item[i]))
+			return true;
+	return false;
 }
 
 /* Requests of ConnectCA.* begin with their datacenter. */
