@@ -420,7 +420,8 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 	    make_key(t->founds[0] != '\0' ? t->founds : d->dc, e->node, e,
 	    d->err, d->errlen) == -1)
 		return -1;
-	if (!str_empty(e->held) && !enrollment_prove(e->held, e->csr, &proof))
+	if (!str_empty(e->held) &&
+	    !enrollment_prove(e->held, d->roots, e->csr, &proof))
 		return fail(d, "secure/node.pem lacks this node's certificate, "
 		    "its issuer or its key; " COME_ANEW);
 	q.cert = proof.certs;

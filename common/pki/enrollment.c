@@ -13,7 +13,7 @@
 
 /* The key also signs TLS handshakes, and none of those starts like this. */
 #define CONTEXT		"disco node certificate renewal\n"
-#define CERTS_LEN_MAX	16384	/* two certificates with large RSA keys */
+#define CERTS_LEN_MAX	16384	/* three certificates with large RSA keys */
 #define SIGNATURE_MAX	1024	/* RSA with 8192 bits */
 /* LeafCertTTL is at most a year, so only node certificates live longer. */
 #define LEAF_LIFE_MAX_S	(366 * 24 * 3600ll)
@@ -29,6 +29,20 @@ find_cert(const char *pem, cert_match_fn *matches, X509 *other)
 
 	while (bio != NULL && (cert = PEM_read_bio_X509(bio, NULL, NULL,
 	    crt_no_phrase)) != NULL && !matches(cert, other))
+		X509_free(cert);
+	BIO_free(bio);
+	return cert;
+}
+
+/* Returns the certificate at that position, counted from 0, or NULL. */
+static X509 *
+cert_at(const char *pem, int position)
+{
+	BIO *bio = BIO_new_mem_buf(pem, -1);
+	X509 *cert = NULL;
+
+	while (bio != NULL && (cert = PEM_read_bio_X509(bio, NULL, NULL,
+	    crt_no_phrase)) != NULL && position-- > 0)
 		X509_free(cert);
 	BIO_free(bio);
 	return cert;
@@ -72,6 +86,12 @@ has_same_key(X509 *candidate, X509 *other)
 }
 
 static bool
+has_same_subject(X509 *candidate, X509 *other)
+{
+	return X509_subject_name_cmp(candidate, other) == 0;
+}
+
+static bool
 id_equals(const ASN1_OCTET_STRING *id, const uint8_t *hash, size_t len)
 {
 	return (size_t)ASN1_STRING_length(id) == len &&
@@ -99,6 +119,25 @@ names_issuer(X509 *cert, X509 *issuer)
 	    id_equals(id, hash, SHA_DIGEST_LENGTH)));
 	OPENSSL_free(der);
 	return named;
+}
+
+/*
+ * Returns true if the issuer was this datacenter's intermediate under a root
+ * that has been removed.  The servers then know only the hash of that root's
+ * key, so the root is the proof's third certificate.
+ */
+static bool
+is_former_intermediate(X509 *issuer, const char *certs, const char *cross_certs)
+{
+	X509 *root = cert_at(certs, 2);
+	bool former;
+
+	former = root != NULL &&
+	    has_cert(cross_certs, has_same_subject, issuer) &&
+	    has_cert(cross_certs, names_issuer, root) &&
+	    has_signed_ca(root, issuer);
+	X509_free(root);
+	return former;
 }
 
 static bool
@@ -147,10 +186,10 @@ is_node_cert(const X509 *cert)
 }
 
 bool
-enrollment_prove(const char *node_pem, const char *csr,
+enrollment_prove(const char *node_pem, const char *roots, const char *csr,
     struct enrollment_proof *proof)
 {
-	X509 *cert = crt_read(node_pem), *issuer = NULL;
+	X509 *cert = crt_read(node_pem), *issuer = NULL, *root = NULL;
 	EVP_PKEY *key = crt_read_key(node_pem);
 	BIO *bio = crt_bio();
 	bool ok;
@@ -160,12 +199,15 @@ enrollment_prove(const char *node_pem, const char *csr,
 	    (issuer = find_cert(node_pem, has_signed, cert)) != NULL &&
 	    PEM_write_bio_X509(bio, cert) == 1 &&
 	    PEM_write_bio_X509(bio, issuer) == 1 &&
+	    ((root = find_cert(roots, has_signed, issuer)) == NULL ||
+	    has_same_key(root, issuer) || PEM_write_bio_X509(bio, root) == 1) &&
 	    sign_csr(key, csr, &proof->signature);
 	if (ok)
 		proof->certs = crt_text(bio);
 	else
 		BIO_free(bio);
 	EVP_PKEY_free(key);
+	X509_free(root);
 	X509_free(issuer);
 	X509_free(cert);
 	ERR_clear_error();
@@ -188,7 +230,8 @@ enrollment_verify(const struct enrollment_proof *proof, const char *csr,
 		why = "the request lacks the current certificate or its issuer";
 	else if ((!has_cert(roots, has_same_key, issuer) &&
 	    !has_cert(roots, has_signed_ca, issuer) &&
-	    !has_cert(cross_certs, names_issuer, issuer)) ||
+	    !has_cert(cross_certs, names_issuer, issuer) &&
+	    !is_former_intermediate(issuer, certs, cross_certs)) ||
 	    !has_signed(issuer, cert))
 		why = "the current certificate is not from this cluster's CA";
 	else if (!is_node_cert(cert))

@@ -22,26 +22,28 @@
 #define GRANT_LIFE_S	(3 * 365 * 24 * 3600ll)
 
 struct enrollment_proof {
-	char		*certs;		/* the certificate, then its issuer */
+	/* The certificate, its issuer, and the root if that is another CA. */
+	char		*certs;
 	struct bytes	 signature;
 };
 
 /*
  * Signs the CSR with the key in node_pem, which holds a certificate, its issuer
  * and its key.  Returns false if one is missing.  Otherwise the caller frees
- * the proof's members.
+ * the proof's members.  roots are those that the node trusts, or NULL.
  */
-bool enrollment_prove(const char *node_pem, const char *csr,
+bool enrollment_prove(const char *node_pem, const char *roots, const char *csr,
     struct enrollment_proof *);
 
 /*
  * Verifies a proof.  Returns NULL and the certificate's identity, which the
  * caller clears, or a static error message and an empty identity.
  *
- * The issuer must be one of roots, or must have issued one of cross_certs.  A
- * host that was down until its root was removed can therefore still renew.  For
- * the same reason, the certificate may have expired.  A proof is thus no
- * evidence that the node is still welcome; the caller checks its token.
+ * The issuer or its root must be one of roots, or must have issued one of
+ * cross_certs.  A host that was down until its root was removed can therefore
+ * still renew.  For the same reason, the certificate may have expired.  A proof
+ * is thus no evidence that the node is still welcome; the caller checks its
+ * token.
  */
 const char *enrollment_verify(const struct enrollment_proof *, const char *csr,
     const char *roots, const char *cross_certs, struct identity *);

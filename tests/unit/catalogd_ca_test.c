@@ -434,9 +434,13 @@ START_TEST(intermediate_may_name_only_the_trust_domain)
 }
 END_TEST
 
-/* Returns why a node certificate from that issuer cannot be renewed, or "". */
+/*
+ * Returns why a node certificate from that issuer cannot be renewed, or "".
+ * The node trusts its_root, and the server has the other certificates.
+ */
 static const char *
-renewal_error(const struct ca *issuer, const char *roots)
+renewal_error(const struct ca *issuer, const char *its_root, const char *roots,
+    const char *cross_certs)
 {
 	struct enrollment_proof	 proof;
 	struct identity		 id;
@@ -455,8 +459,12 @@ renewal_error(const struct ca *issuer, const char *roots)
 	BIO_puts(b, issuer->cert);
 	BIO_puts(b, node.key);
 	pem = crt_text(b);
-	ck_assert(enrollment_prove(pem, "request", &proof));
-	why = enrollment_verify(&proof, "request", roots, "", &id);
+	ck_assert(enrollment_prove(pem, its_root, "request", &proof));
+	/* A dishonest node also sends a root that has not signed its issuer. */
+	free(pem);
+	pem = proof.certs;
+	xasprintf(&proof.certs, "%s%s", pem, str_or(its_root, ""));
+	why = enrollment_verify(&proof, "request", roots, cross_certs, &id);
 	identity_clear(&id);
 	free(proof.certs);
 	free(proof.signature.p);
@@ -477,8 +485,9 @@ START_TEST(only_an_intermediate_of_a_root_vouches_for_a_node)
 	struct ca_request	 r;
 	char			*csr;
 
-	ck_assert_str_eq(renewal_error(&secondary, primary.cert), "");
-	says(renewal_error(&secondary, other.cert), "not from this cluster");
+	ck_assert_str_eq(renewal_error(&secondary, NULL, primary.cert, ""), "");
+	says(renewal_error(&secondary, primary.cert, other.cert, ""),
+	    "not from this cluster");
 
 	/* An ordinary leaf of the root, with a key that the test knows. */
 	ck_assert_int_eq(ca_intermediate_request(CLUSTER, "dc2", &service.key,
@@ -489,13 +498,45 @@ START_TEST(only_an_intermediate_of_a_root_vouches_for_a_node)
 	    "spiffe://x/ns/default/dc/dc1/svc/a", &r.id), 0);
 	ck_assert_int_eq(ca_sign(&primary, &r, &t, &service.cert, err,
 	    sizeof(err)), 0);
-	says(renewal_error(&service, primary.cert), "not from this cluster");
+	says(renewal_error(&service, primary.cert, primary.cert, ""),
+	    "not from this cluster");
 	ca_request_clear(&r);
 	free(csr);
 	ca_clear(&service);
 	ca_clear(&secondary);
 	ca_clear(&other);
 	ca_clear(&primary);
+}
+END_TEST
+
+START_TEST(a_former_intermediate_vouches_only_in_its_datacenter)
+{
+	struct ca	 old = root(8), active = root(9), foreign = root(10);
+	struct ca	 former = intermediate(&old);
+	struct ca	 signer = intermediate(&active);
+	struct ca	 stranger = intermediate(&foreign);
+	struct ca_terms	 t = { .serial = 15, .now_s = NOW, .life_s = DAY };
+	char		*cross, *chain;
+
+	ck_assert_int_eq(ca_cross_sign(&old, active.cert, &t, &cross, err,
+	    sizeof(err)), 0);
+	xasprintf(&chain, "%s%s", signer.cert, cross);
+	ck_assert_str_eq(renewal_error(&former, old.cert, active.cert, chain),
+	    "");
+	/* The primary has no intermediate of that name. */
+	says(renewal_error(&former, old.cert, active.cert, cross), "not from");
+	says(renewal_error(&stranger, foreign.cert, active.cert, chain),
+	    "not from");
+	says(renewal_error(&stranger, old.cert, active.cert, chain),
+	    "not from");
+	free(chain);
+	free(cross);
+	ca_clear(&stranger);
+	ca_clear(&signer);
+	ca_clear(&former);
+	ca_clear(&foreign);
+	ca_clear(&active);
+	ca_clear(&old);
 }
 END_TEST
 
@@ -597,4 +638,5 @@ UNIT_MAIN("catalogd_ca", root_is_that_of_consul, root_has_the_key_that_is_given,
     only_the_exact_name_and_role_make_a_server,
     new_root_is_trusted_through_the_old_one, intermediate_leads_to_its_root,
     intermediate_may_name_only_the_trust_domain,
-    only_an_intermediate_of_a_root_vouches_for_a_node)
+    only_an_intermediate_of_a_root_vouches_for_a_node,
+    a_former_intermediate_vouches_only_in_its_datacenter)
