@@ -122,9 +122,9 @@ names_issuer(X509 *cert, X509 *issuer)
 }
 
 /*
- * Returns true if the issuer was this datacenter's intermediate under a root
- * that has been removed.  The servers then know only the hash of that root's
- * key, so the root is the proof's third certificate.
+ * Returns true if the issuer has the name of one of this datacenter's CAs, and
+ * a former root has signed it.  The servers know only the hash of a removed
+ * root's key, so that root is the proof's third certificate.
  */
 static bool
 is_former_intermediate(X509 *issuer, const char *certs, const char *cross_certs)
