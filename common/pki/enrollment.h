@@ -40,10 +40,11 @@ bool enrollment_prove(const char *node_pem, const char *roots, const char *csr,
  * caller clears, or a static error message and an empty identity.
  *
  * The issuer or its root must be one of roots, or must have issued one of
- * cross_certs.  A host that was down until its root was removed can therefore
- * still renew.  For the same reason, the certificate may have expired.  A proof
- * is thus no evidence that the node is still welcome; the caller checks its
- * token.
+ * cross_certs.  If only its root has issued one, the issuer must also have the
+ * name of one of cross_certs.  A host that was down until its root was removed
+ * can therefore still renew.  For the same reason, the certificate may have
+ * expired.  A proof is thus no evidence that the node is still welcome; the
+ * caller checks its token.
  */
 const char *enrollment_verify(const struct enrollment_proof *, const char *csr,
     const char *roots, const char *cross_certs, struct identity *);
