@@ -30,9 +30,16 @@ instances_json() {
 	    token: $token, weights: { passing: (.[2] * 256), warning: 1 } }) }'
 }
 
+# java_advice: prints the guide's options for Java, and writes the guide's file for them into $T.
+java_advice() {
+	local guide=docs/guides/load-balancing.md
+	grep '^networkaddress\.' $guide >"$T/java-dns.security"
+	grep '^java ' $guide | grep -o -- '-D[^ ]*' | sed "s|=/etc/|=$T/|" | xargs
+}
+
+build_java_caller() { mkdir -p "$T/callers" && javac -d "$T/callers" "$CALLER_SOURCES/Caller.java"; }
 build_callers() {
-	mkdir -p "$T/callers" &&
-	    javac -d "$T/callers" "$CALLER_SOURCES/Caller.java" &&
+	build_java_caller &&
 	    GO111MODULE=off GOCACHE=$T/cache TMPDIR=$T \
 	    go build -o "$T/callers/go" "$CALLER_SOURCES/caller.go"
 }
