@@ -12,6 +12,11 @@ variant() { step "$1" env BUILD="$BUILD" SEED="$(date +%s)" "${@:2}"; }
 build_releases() { # STEP RELEASE...
 	step "$1" sh -c 'for r; do mk/release "$r" || [ $? -eq 77 ] || exit; done' sh "${@:2}"
 }
+# Prints the releases that tests ask for with RELEASE=.
+named_releases() {
+	grep -rhE '^[^#]*old_programs' tests/{fault,interop,net} |
+	    sed -nE 's/.*RELEASE(=|:-)([0-9a-f.]+).*/\2/p' | sort -u
+}
 
 part_gate() {
 	step test-programs make -j"$CPUS" "${FLAGS[@]}" tests-built || return
@@ -41,7 +46,7 @@ part_install() {
 
 part_upgrade() {
 	begin debian tests/run "$BUILD" package/debian
-	build_releases older-releases previous 22faddd0 4d18d001 a281ea86 07b78198 245f359f
+	build_releases older-releases previous $(named_releases)
 	finish debian
 	check_part upgrade -package/debian
 }
@@ -108,15 +113,18 @@ part_long-rolling() {
 
 upgrade_from() { step "from-$1" env RELEASE="$1" tests/run "$BUILD" net/upgrade-secure lifecycle "${@:2}"; }
 part_long-releases() {
-	local release next=previous
-	upgrade_from 22faddd0 net/downgrade-secure net/previous-responses net/newer-entries
-	upgrade_from 4d18d001 net/downgrade-secure net/previous-responses
-	upgrade_from a281ea86 net/downgrade-secure net/previous-responses
-	upgrade_from 07b78198 net/downgrade-secure net/previous-responses
-	upgrade_from 245f359f net/downgrade-secure
-	upgrade_from 219c8352
+	local version release next=previous
+	for version in $(mk/release -l | awk 'NR > 1 { print $1 }'); do
+		case $version in
+		0.4.0) upgrade_from "$version" ;;
+		0.5.0) upgrade_from "$version" net/downgrade-secure ;;
+		0.[678].0) upgrade_from "$version" net/{downgrade-secure,previous-responses} ;;
+		0.9.0) upgrade_from "$version" net/{downgrade-secure,previous-responses,newer-entries} ;;
+		*) upgrade_from "$version" net/{downgrade-secure,previous-responses,newer-entries} fault/founding ;;
+		esac
+	done
 	step tests-of-previous tests/of-release "$BUILD" previous
-	for release in 22faddd0 4d18d001 a281ea86 07b78198 245f359f; do
+	for release in 81f44315 22faddd0 4d18d001 a281ea86 07b78198 245f359f; do
 		step "tests-of-$release" tests/of-release -u $next "$BUILD" $release
 		next=$release
 	done

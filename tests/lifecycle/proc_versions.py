@@ -92,6 +92,10 @@ def _prune_former_servers(cluster):
 
 
 def _prepare_downgrade(cluster, rng):
+    # This holds after each release, until the next version is begun.
+    if cluster.old_package.version == cluster.new_package.version:
+        note("both builds have the same feature level, so there is nothing to prepare")
+        return
     _prune_former_servers(cluster)
     server = rng.choice(cluster.servers)
     command = "discoctl operator downgrade -to=" + _name(cluster.old_package)
