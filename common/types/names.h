@@ -10,6 +10,9 @@
 #define NODE_MAINTENANCE	"_node_maintenance"
 #define SERVICE_MAINTENANCE	"_service_maintenance:"
 
+/* DNS can use an instance as a last resort if this metadata is "true". */
+#define LAST_RESORT_META	"disco-last-resort"
+
 #define HEALTH_PASSING		"passing"
 #define HEALTH_WARNING		"warning"
 #define HEALTH_CRITICAL		"critical"
