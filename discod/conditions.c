@@ -21,14 +21,18 @@ node_conditions_forget(struct kid *k)
 		schema_clear(&condition_report_schema, &k->parent->published);
 }
 
+/* Several workers of a daemon can report one condition of the cluster. */
 static void
 add_all(struct condition_report *r, const struct condition_report *from,
     const char *node)
 {
-	size_t	i;
+	struct condition_report	full = { 0 };
+	size_t			i;
 
 	for (i = 0; i < from->conditions.n; i++)
-		condition_report_add(r, &from->conditions.item[i], node);
+		condition_report_add(&full, &from->conditions.item[i], node);
+	condition_report_merge(r, &full);
+	schema_clear(&condition_report_schema, &full);
 }
 
 void

@@ -37,8 +37,8 @@ query_log_take(struct query_log *l, uint64_t ms, uint64_t *left_out)
 	return true;
 }
 
-static size_t
-put_name(char *out, size_t room, const uint8_t *p, size_t len)
+size_t
+query_log_name(char *out, size_t room, const uint8_t *p, size_t len)
 {
 	size_t	n = 0, i, k;
 
@@ -75,7 +75,7 @@ void
 query_log_line(char out[QUERY_LOG_LINE], const char *client, bool udp,
     const uint8_t *p, size_t n)
 {
-	char	 name[4 * DNS_NAME_MAX + 2] = "?", type[16] = "?";
+	char	 name[QUERY_LOG_NAME] = "?", type[16] = "?";
 	uint8_t	 wire[DNS_NAME_MAX];
 	size_t	 len, end = 0;
 	unsigned rcode;
@@ -83,7 +83,7 @@ query_log_line(char out[QUERY_LOG_LINE], const char *client, bool udp,
 	if (n >= DNS_HEADER && dns_get16(p + 4) == 1)
 		end = dns_name_read(p, n, DNS_HEADER, wire, &len);
 	if (end != 0 && n - end >= 4) {
-		put_name(name, sizeof(name), wire, len);
+		query_log_name(name, sizeof(name), wire, len);
 		type_text(dns_get16(p + end), type);
 	}
 	if (n < DNS_HEADER) {

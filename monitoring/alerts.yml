@@ -218,6 +218,16 @@ groups:
             The cluster has a leader, but this agent cannot reach it or the
             other servers. Check its connection to port 8300.
 
+      # The finding lasts for two minutes, so a single answer fires this.
+      - alert: DiscoDNSLastResort
+        expr: count by (job) (consul_condition{kind="dns-last-resort"} == 1) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: DNS returns unhealthy instances as last resorts"
+          description: >-
+            A name has no healthy instance, and its callers may not notice. Run
+            "discoctl doctor" on a node that has the metric consul_dns_last_resort.
+
       # A single scan of many names does not fire this.
       - alert: DiscoDNSViewsFull
         expr: increase(consul_dns_view_evictions[5m]) > 0

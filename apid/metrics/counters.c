@@ -214,7 +214,8 @@ each_route(const struct counters *c, enum metric id, counters_fn *fn, void *arg)
 void
 counters_each(struct counters *c, counters_fn *fn, void *arg)
 {
-	struct series_name	name;
+	const struct series	*s;
+	struct series_name	 name;
 
 	metrics_turn(&c->metrics, ev_now(c->ev));
 	for (enum metric id = 0; id < METRICS; id++) {
@@ -222,8 +223,9 @@ counters_each(struct counters *c, counters_fn *fn, void *arg)
 			each_route(c, id, fn, arg);
 		for (size_t slot = 0; slot < slots_of(c, id); slot++) {
 			name = name_of(c, id, slot);
-			fn(&name, &c->metrics.series[(size_t)id * SLOTS + slot],
-			    arg);
+			s = &c->metrics.series[(size_t)id * SLOTS + slot];
+			if (name.row->where != WHERE_USED || s->total.count > 0)
+				fn(&name, s, arg);
 		}
 	}
 }

@@ -9,8 +9,6 @@
 
 #define FIRST_MINOR	8	/* every agent has what Consul 1.8 has */
 
-enum { WHERE_AGENTS, WHERE_SERVERS };
-
 static const struct metric_row events[METRICS] = {
 #define COUNTER(id, name, label, since, where)				\
 	{ name, TYPE_COUNTER, LABEL_##label, since, WHERE_##where },
@@ -74,7 +72,7 @@ metric_row_find(const char *name)
 bool
 metric_row_shown(const struct metric_row *row, const struct conf_agent *agent)
 {
-	return (agent->server || !row->servers_only) &&
+	return (agent->server || row->where != WHERE_SERVERS) &&
 	    follows(agent, row->since);
 }
 

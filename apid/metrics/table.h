@@ -22,12 +22,14 @@ enum metric_label {
 	LABEL_ROUTE		/* two labels: method and path */
 };
 
+enum metric_where { WHERE_AGENTS, WHERE_SERVERS, WHERE_USED };
+
 struct metric_row {
 	const char		*name;
 	enum metric_type	 type : 8;
 	enum metric_label	 label : 8;
 	uint8_t			 since;
-	bool			 servers_only;
+	enum metric_where	 where : 8;
 };
 
 /* Identifies a series.  The strings are borrowed. */

@@ -38,6 +38,7 @@
 	"docs/reference/ports.md#clients-that-reach-only-the-servers"
 #define PAGE_IDENTITY	"docs/guides/operate.md"
 #define PAGE_IMAGE	"docs/guides/install.md#build-a-container-image"
+#define PAGE_LAST_RESORTS "docs/guides/last-resorts.md"
 #define PAGE_IMPORT \
 	"docs/guides/migrate-from-consul.md#if-doctor-reports-import-doubts"
 #define PAGE_RECOVERY_RETRY \
