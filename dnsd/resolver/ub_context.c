@@ -41,7 +41,7 @@ static const struct { const char *name, *value; } options[] = {
 
 /* libunbound denies these itself, but a site's server may know them. */
 static const char *const private_zones[] = {
-	"test.", "home.arpa.", "onion.", "invalid.",
+	"test.", "home.arpa.", "service.arpa.", "onion.", "invalid.",
 };
 
 static void

@@ -34,8 +34,10 @@ SERVERS = {
     "127.0.0.11": "internal", "127.0.0.12": "public", "127.0.0.13": "silent",
     "127.0.0.14": "failing", "127.0.0.15": "refusing", "127.0.0.16": "slow",
     "127.0.0.17": "lossy", "127.0.0.18": "looping", "127.0.0.20": "old",
+    "127.0.0.21": "router",
 }
-SLOW_S = 1.3
+# A router is slower still, and sends no SOA record.
+DELAY_S = {"slow": 1.3, "router": 3.1}
 
 
 def wire(name):
@@ -88,7 +90,7 @@ def response(habit, query):
         data = struct.pack(">HBBIIIH", kind, 13, 3, 0, 2**31 - 1, 1, 1)
         found.append(record(b"\xc0\x0c", RRSIG, data + wire("example") + bytes(64)))
     authority = []
-    if not found and rcode in (0, NXDOMAIN):
+    if not found and rcode in (0, NXDOMAIN) and habit != "router":
         authority.append(record(b"\0", SOA, wire("ns") + wire("root") + bytes(20)))
     return (query[:2] + struct.pack(">5H", 0x8180 | rcode, 1, len(found), len(authority), 0) +
             query[12:end] + b"".join(found + authority))
@@ -112,8 +114,8 @@ def serve(sock, habit):
             sock.sendto(query[:2] + b"\x83\x80" + query[4:], peer)     # truncated
         elif habit == "looping":
             sock.sendto(query, ("127.0.0.1", 8600))
-        elif habit == "slow":
-            threading.Timer(SLOW_S, sock.sendto, (response(habit, query), peer)).start()
+        elif habit in DELAY_S:
+            threading.Timer(DELAY_S[habit], sock.sendto, (response(habit, query), peer)).start()
         elif habit != "silent" and lost not in seen:
             sock.sendto(response(habit, query), peer)
 
