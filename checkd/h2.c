@@ -17,7 +17,9 @@
 /* What a field counts beyond its name and value (RFC 9113, section 6.5.2). */
 #define FIELD_OVERHEAD	32
 
-static const uint8_t	 ping_data[8] = "discochk";
+static const uint8_t	 ping_data[8] = {
+	'd', 'i', 's', 'c', 'o', 'c', 'h', 'k'
+};
 
 /* The first outcome stands. */
 static void __attribute__((format(printf, 2, 3)))

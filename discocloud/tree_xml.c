@@ -8,6 +8,13 @@
 
 #include "discocloud/tree.h"
 
+/* Expat 2.9 deprecates the older function. */
+#if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9
+#define CURRENT_LINE	XML_GetCurrentLineNumber64
+#else
+#define CURRENT_LINE	XML_GetCurrentLineNumber
+#endif
+
 struct reader {
 	XML_Parser	 parser;
 	struct json	*open[TREE_DEPTH_MAX + 1];
@@ -95,7 +102,7 @@ tree_from_xml(const char *text, size_t len, char *err, size_t errlen)
 	XML_SetStartDoctypeDeclHandler(r.parser, on_doctype);
 	if (XML_Parse(r.parser, text, (int)len, XML_TRUE) != XML_STATUS_OK) {
 		(void)snprintf(err, errlen, "line %lu: %s",
-		    (unsigned long)XML_GetCurrentLineNumber(r.parser),
+		    (unsigned long)CURRENT_LINE(r.parser),
 		    r.error != NULL ? r.error :
 		    XML_ErrorString(XML_GetErrorCode(r.parser)));
 		json_free(r.open[0]);

@@ -101,10 +101,10 @@ static void
 place(struct maps *l, struct node_coordinate *nc)
 {
 	struct datacenter_map	*m = NULL;
-	char			*dot = strrchr(str_or(nc->node, ""), '.');
+	char			*dot;
 	size_t			 i;
 
-	if (dot == NULL)
+	if (nc->node == NULL || (dot = strrchr(nc->node, '.')) == NULL)
 		return;
 	*dot = '\0';
 	for (i = 0; i < l->n && m == NULL; i++)
