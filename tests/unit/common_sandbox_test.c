@@ -367,6 +367,35 @@ START_TEST(abort_is_an_abort)
 }
 END_TEST
 
+static int
+abort_like_musl(void)
+{
+	return (int)syscall(SYS_tkill, getpid(), SIGABRT);
+}
+
+static int
+tkill_other(void)
+{
+	return (int)syscall(SYS_tkill, getppid(), 0);
+}
+
+static int
+set_tid_address(void)
+{
+	return syscall(SYS_set_tid_address, NULL) == getpid() ? 0 : 1;
+}
+
+START_TEST(fork_and_abort_of_musl_work)
+{
+	int	status = in_sandbox(&plain, NULL, abort_like_musl);
+
+	ck_assert(WIFSIGNALED(status));
+	ck_assert_int_eq(WTERMSIG(status), SIGABRT);
+	killed(&plain, tkill_other);
+	works(&forks, NULL, set_tid_address);
+}
+END_TEST
+
 static long
 landlock_abi(void)
 {
@@ -650,6 +679,7 @@ UNIT_MAIN("common_sandbox",
     probes_get_an_error,
     loop_sockets_and_memory_work,
     abort_is_an_abort,
+    fork_and_abort_of_musl_work,
     role_with_files_works_in_its_directory,
     who_does_not_dial_cannot_connect,
     no_signal_reaches_another_process,
