@@ -47,11 +47,11 @@ save_main(int argc, char **argv)
 
 	if (argc < 4)
 		return 1;
-	log_set_level(LOG_L_ERR);
 	sandbox_no_ring();
 	ev = ev_new();
 	xasprintf(&shown, "%s/raft", argv[2]);
 	if ((dir = confine(argv[2], user, err, sizeof(err))) != NULL) {
+		log_set_level(LOG_L_ERR);	/* The sandbox may have warned. */
 		xasprintf(&log, "%s/raft", dir);
 		rc = server_save(ev, log, shown,
 		    strcmp(argv[1], "-salvage") == 0,

@@ -596,6 +596,48 @@ START_TEST(user_and_chroot_change)
 }
 END_TEST
 
+/* Counts the open directories; -1 if the parent of one is not our root. */
+static int
+held_directories(void)
+{
+	struct stat	root, up;
+	int		fd, n = 0;
+
+	if (stat("/", &root) == -1)
+		return -1;
+	for (fd = 0; fd < 1024; fd++) {
+		if (fstatat(fd, "..", &up, 0) == -1)
+			continue;
+		if (up.st_dev != root.st_dev || up.st_ino != root.st_ino)
+			return -1;
+		n++;
+	}
+	return n;
+}
+
+START_TEST(directory_of_the_rule_is_held_inside_the_chroot)
+{
+	struct sandbox_privs	p = { .user = "nobody", .chroot_dir = "/tmp" };
+	char			err[256];
+	pid_t			pid;
+	int			status;
+
+	if (unit_skip_if(geteuid() != 0, "needs root to change the user") ||
+	    unit_skip_if(landlock_abi() < 1, "the kernel lacks Landlock 1"))
+		return;
+	if ((pid = fork()) == 0) {
+		(void)fd_close_range(3, ~0u, false);
+		if (sandbox_privs(&p, err, sizeof(err)) == -1 ||
+		    sandbox_confine(&files, "/", err, sizeof(err)) == -1)
+			_exit(100);
+		_exit(held_directories());
+	}
+	waitpid(pid, &status, 0);
+	ck_assert(WIFEXITED(status));
+	ck_assert_int_eq(WEXITSTATUS(status), 1);
+}
+END_TEST
+
 static int
 do_ring(void)
 {
@@ -686,5 +728,6 @@ UNIT_MAIN("common_sandbox",
     role_with_exec_runs_scripts_but_nothing_administrative,
     capabilities_are_gone_and_cannot_come_back,
     user_and_chroot_change,
+    directory_of_the_rule_is_held_inside_the_chroot,
     no_ring_before_the_filter_nor_after,
     missing_user_is_an_error)
