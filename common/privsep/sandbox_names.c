@@ -23,7 +23,9 @@ static const struct {
 	{ "rt_sigreturn", "sigreturn" },
 	{ "select", "_newselect" },
 	{ "sendto", "send" },
+	{ "settimeofday", "stime" },
 	{ "sync_file_range", "arm_sync_file_range" },
+	{ "umount2", "umount" },
 };
 
 /* Negative numbers stand for calls that other architectures have. */
