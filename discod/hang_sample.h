@@ -1,5 +1,5 @@
 /*
- * Samples of a process for the watchdog, read from /proc.
+ * Samples of a child process for the watchdog, read from /proc.
  */
 #ifndef DISCOD_HANG_SAMPLE_H
 #define DISCOD_HANG_SAMPLE_H
