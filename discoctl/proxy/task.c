@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/base/thread.h"
 #include "common/base/util.h"
 #include "discoctl/proxy/task.h"
 
@@ -81,5 +82,5 @@ task_start(struct tasks *tasks, task_work_fn *work, task_done_fn *done,
 		.done = done, .arg = arg
 	};
 	if ((errno = pthread_create(&task->thread, NULL, run, task)) != 0)
-		fatal("cannot create a thread");
+		thread_fatal("a thread", errno);
 }
