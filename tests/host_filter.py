@@ -1,10 +1,11 @@
 """Runs a command under a seccomp filter that imitates a kernel or a systemd unit.
 
 usage: host_filter.py old-kernel|no-sock-diag COMMAND...
-       host_filter.py kill|errno CALL[,CALL...] COMMAND...
+       host_filter.py kill|errno|ENOSYS|EPERM CALL[,CALL...] COMMAND...
 
 old-kernel gives the answers of Linux 3.17, and no-sock-diag refuses NETLINK_SOCK_DIAG.
-The other two forbid the named system calls.
+The others forbid the named system calls; errno means ENOSYS.  Every filter kills
+programs of another architecture.
 """
 import ctypes
 import errno
@@ -51,7 +52,7 @@ elif mode == "no-sock-diag":
          (0, EQUAL, AF_NETLINK, 0), (2, EQUAL, NETLINK_SOCK_DIAG, 0))
 else:
     for name in command.pop(0).split(","):
-        rule(KILL if mode == "kill" else FAIL | errno.ENOSYS, name)
+        rule(KILL if mode == "kill" else FAIL | getattr(errno, mode, errno.ENOSYS), name)
 assert lib.seccomp_attr_set(rules, NO_NEW_PRIVS_ATTRIBUTE, 0) == 0
 assert lib.seccomp_load(rules) == 0
 os.execvp(command[0], command)
