@@ -83,6 +83,9 @@ old_programs() {
 	return 1
 }
 
+# level_of PROGRAMS: prints the feature level of the programs in a directory, such as 1.0.
+level_of() { "$1/discod" -version | sed -nE 's/^discod ([0-9]+\.[0-9]+)\..*/\1/p'; }
+
 # check DESCRIPTION COMMAND...: once.
 check() {
 	local what=$1 out

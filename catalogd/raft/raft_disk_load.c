@@ -148,10 +148,10 @@ load_meta(struct loader *l)
 	free(p);
 	l->d->meta = f->meta;
 	if (f->meta.minimum > DISCO_LEVEL) {
-		snprintf(l->err, l->errlen, "%s: the data needs disco 0.%u or "
+		snprintf(l->err, l->errlen, "%s: the data needs disco %s or "
 		    "later, and this is " DISCO_VERSION "; start that version, "
 		    "and run \"discoctl operator downgrade\"", l->d->shown,
-		    f->meta.minimum);
+		    version_of_level(f->meta.minimum).text);
 		return -1;
 	}
 	if ((f->meta.flags & META_HAS_LOG) != 0 && l->nfirst == 0)

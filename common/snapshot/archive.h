@@ -35,7 +35,7 @@ struct archive_meta {
 	char			*id;	/* term-index-milliseconds */
 	uint64_t		 index, term, conf_index;
 	int64_t			 size;		/* of the state */
-	/* The x of the oldest disco 0.x that can use the state, or 0. */
+	/* The level of the oldest disco that can use the state, or 0. */
 	unsigned		 minimum;
 	struct archive_server_vec servers;	/* not read back */
 };

@@ -566,20 +566,20 @@ take_uint(struct archive_in *a, const struct json *top, const char *key,
 	    json_type_name(j->type), key);
 }
 
-/* A value that is not "0.x" can only be from a much newer version. */
+/* A value that names no level can only be from a much newer version. */
 static unsigned
 take_minimum(const struct json *top)
 {
 	const struct json	*v = json_get(top, ARCHIVE_MINIMUM_KEY);
-	unsigned long		 minor;
-	char			*end;
+	unsigned		 level;
 
 	if (v == NULL)
 		return 0;
-	if (v->type != JSON_STRING || strncmp(v->str, "0.", 2) != 0)
+	if (v->type != JSON_STRING)
 		return UINT_MAX;
-	minor = strtoul(v->str + 2, &end, 10);
-	return *end == '\0' && minor < UINT_MAX ? (unsigned)minor : UINT_MAX;
+	level = version_to_level(v->str);
+	return strcmp(v->str, version_of_level(level).text) == 0 ? level :
+	    UINT_MAX;
 }
 
 static int

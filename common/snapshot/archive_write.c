@@ -13,6 +13,7 @@
 #include "common/codec/json.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
+#include "common/base/version.h"
 
 #define BLOCK		512
 #define SLICE		65536	/* of content in one step */
@@ -110,7 +111,7 @@ put_meta(struct wbuf *w, const struct archive_meta *m)
 {
 	struct jw	*jw = jw_new(false);
 	const char	*text;
-	char		*peers = peers_text(m), version[16];
+	char		*peers = peers_text(m);
 	size_t		 i, len;
 
 	jw_obj(jw);
@@ -145,9 +146,8 @@ put_meta(struct wbuf *w, const struct archive_meta *m)
 	jw_key(jw, "Size");
 	jw_int(jw, m->size);
 	if (m->minimum != 0) {
-		(void)snprintf(version, sizeof(version), "0.%u", m->minimum);
 		jw_key(jw, ARCHIVE_MINIMUM_KEY);
-		jw_str(jw, version);
+		jw_str(jw, version_of_level(m->minimum).text);
 	}
 	jw_end_obj(jw);
 	text = jw_text(jw, &len);

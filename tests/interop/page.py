@@ -24,8 +24,9 @@ def within(what, fn):
 
 
 def views():
+    version = agent("GET", "/v1/agent/self")["Config"]["Revision"][len("disco"):]
     for view, word in (("now", "No services or nodes are failing"), ("map", "from node2"), ("services", "web"), ("nodes", "node2"), ("checks", "serf"), ("kv", "Keys"),
-                       ("members", "disco 0."), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web"),
+                       ("members", "disco " + version), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web"),
                        ("search", "node2"), ("tokens", "Access control is disabled"), ("no/such/view", "Page not found")):
         b.go("/ui/#/" + view)
         b.reload()

@@ -46,7 +46,7 @@ bool membership_is_read_replica(const struct server *,
  */
 bool membership_verified(const struct server *, const struct member *);
 /*
- * Returns the x of a peer's version 0.x.  With ACLs, a version that the peer has
+ * Returns a peer's version as a level.  With ACLs, a version that the peer has
  * reported to this leader takes precedence.  Otherwise the result is claimed,
  * which is the value from gossip, or 0.
  */
