@@ -203,6 +203,7 @@ def refusals(conn):
     same("a malformed request", conn.ended(conn.call(framed(b"\x12\x7f")))[0], 3)
     same("a large request", conn.ended(conn.call(struct.pack(">BI", 0, 1 << 30))),
          (8, "request too large"))
+    same("an unknown method", conn.ended(conn.call(framed(b""), "/a.B/C"))[0], 12)
     same("the inventory has the verdict of each gRPC service",
          [row.name for row in rows_of("grpc") if (row.verdict == "refused") !=
           (conn.ended(conn.call(framed(b""), f"/{row.name}/Subscribe"))[0] == 12)], [])
