@@ -113,7 +113,7 @@ part_long-rolling() {
 
 upgrade_from() { step "from-$1" env RELEASE="$1" tests/run "$BUILD" net/upgrade-secure lifecycle "${@:2}"; }
 part_long-releases() {
-	local version release next=previous
+	local version
 	for version in $(mk/release -l | awk 'NR > 1 { print $1 }'); do
 		case $version in
 		0.4.0) upgrade_from "$version" ;;
@@ -124,8 +124,5 @@ part_long-releases() {
 		esac
 	done
 	step tests-of-previous tests/of-release "$BUILD" previous
-	for release in 81f44315 22faddd0 4d18d001 a281ea86 07b78198 245f359f; do
-		step "tests-of-$release" tests/of-release -u $next "$BUILD" $release
-		next=$release
-	done
+	step tests-of-earlier tests/of-release "$BUILD" earlier
 }
