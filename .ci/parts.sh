@@ -45,8 +45,10 @@ part_install() {
 }
 
 part_upgrade() {
+	local releases
+	mapfile -t releases < <(named_releases)
 	begin debian tests/run "$BUILD" package/debian
-	build_releases older-releases previous $(named_releases)
+	build_releases older-releases previous "${releases[@]}"
 	finish debian
 	check_part upgrade -package/debian
 }
