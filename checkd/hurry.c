@@ -1,10 +1,8 @@
 /*
  * The extra runs during a planned restart; see hurry.h.
  */
+#include "checkd/backoff.h"
 #include "checkd/hurry.h"
-
-#define PAUSE_MIN_MS	200
-#define BACKOFF		10	/* The pause grows by this part of the wait. */
 
 /* Another rule may have moved the run forward again, which makes it its own. */
 bool
@@ -26,12 +24,10 @@ hurry_schedule(struct hurry *h, struct sched *s, struct sched_entry *e,
     uint64_t now)
 {
 	/* The least pause also holds for a caller that begins wait after wait. */
-	uint64_t	at = h->ended_ms + PAUSE_MIN_MS;
+	uint64_t	at = backoff_next_run(h->since_ms, h->ended_ms);
 
 	if (h->wait == 0 || h->succeeded == h->wait || e->slot == 0)
 		return;
-	if (h->ended_ms > h->since_ms)
-		at += (h->ended_ms - h->since_ms) / BACKOFF;
 	if (at < now)
 		at = now;
 	if (at >= e->due_ms)
