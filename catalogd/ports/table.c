@@ -148,8 +148,10 @@ ports_drop(struct ports *all, struct claimant *c)
 }
 
 /*
- * Returns the next claim on the same port, or NULL.  Begin with NULL.  It skips
- * a port without an owner, and checks unless they are lines of version 0.6.0.
+ * Iterates over the claims on the port of `claim`.  Pass NULL as `at` to get
+ * the first; the result is NULL after the last.  It returns none if no sidecar
+ * uses the port, because such claims cannot conflict.  It stops at the claims
+ * of checks, which come last, except in the first start after version 0.6.0.
  */
 static struct claim *
 next_on_port(const struct ports *all, const struct claim *claim,
@@ -201,8 +203,10 @@ ports_reserve(struct ports *all, const struct claim *claim)
 }
 
 /*
- * Frees a claimant that has been extracted.  An address needs no reservation if
- * its service still has it, and gets none if its loser has been waiting for it.
+ * Frees a claimant that has been extracted, and reserves the addresses that its
+ * sidecar owned.  There are two exceptions.  An address is not reserved if the
+ * same service still uses it in the same way.  It is not reserved either if the
+ * claim was trusted and kept out a sidecar of proxyd, which now gets it.
  */
 static void
 retire(struct ports *all, struct claimant *c)
@@ -265,8 +269,12 @@ ports_may_write_agent(const struct ports *all, const struct acl *acl)
 }
 
 /*
- * The result covers the rivals in their order, up to the first forbidden one.
- * Version 0.5.0 let everything share a port, and 0.6.0 did within limits.
+ * A claim may share its port with each conflicting claim whose `since` is below
+ * the result.  The result therefore covers those claims from the oldest on, and
+ * stops before the first whose service the token may not write.
+ *
+ * Without a token, this keeps what the previous version allowed.  0.5.0 let all
+ * claims share a port.  0.6.0 excluded upstreams, and trusted or closed claims.
  */
 uint64_t
 ports_shared_by(const struct ports *all, const struct claim *claim,
@@ -293,9 +301,10 @@ ports_shared_by(const struct ports *all, const struct claim *claim,
 }
 
 /*
- * A claim continues the equal claims of its service, so it keeps its place
- * during a deployment.  What a token has shared lasts only until the next
- * request, but what is inherited can be renewed.
+ * If an earlier claim of the same service has the same use, the new claim takes
+ * over its age and its permissions.  A redeployed service thus keeps its
+ * precedence.  The permission to share the port is not taken over in an API
+ * request, whose token decides it again, unless an older version granted it.
  */
 static void
 continue_claim(struct claim *claim, const struct claim *earlier, bool requested)
