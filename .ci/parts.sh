@@ -84,6 +84,7 @@ part_long-faults() {
 	check_part long-faults
 	step switched env HOSTS=switched tests/run "$BUILD" 'net/accidents-.*'
 	variant model ROUNDS=60 tests/net/model
+	variant dns-spread tests/net/dns-spread
 	variant bystander tests/net/bystander
 	variant bystander-strict STRICT=true tests/net/bystander
 	variant servers tests/fault/servers 600
