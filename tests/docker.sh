@@ -64,6 +64,13 @@ docker_stop() {
 	kill "$(pgrep -P "$outer")" && wait_stopped "$outer"
 }
 
+# docker_requests NODE: prints the method and URL of each request that an engine with --debug
+# has logged.  Docker 28 has them in fields, and earlier versions in the message.
+docker_requests() {
+	sed -nE -e 's/.*msg="Calling ([A-Z]+ [^"]*)".*/\1/p' \
+	    -e 's/.*msg="handling ([A-Z]+) request".* request-url="?([^" ]*).*/\1 \2/p' "$T/$1/docker.log"
+}
+
 # box_files: prints an archive of BusyBox, with the page /www/index.html.
 box_files() {
 	local root=$T/box program
