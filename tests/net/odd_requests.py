@@ -14,6 +14,7 @@ from odd_values import Pairs, RANDOM, one, spoil, to_bytes, to_json
 
 ADMIN = os.environ["ADMIN"]
 REQUESTS = 1000     # in a round
+LONG_PATH = 12000   # With the other fields, it may exceed the limit of a head.
 NODES = SERVER, CLIENT = Node("node1"), Node("node2")
 # No timer or check changes these lists.
 STABLE = [path for path in LISTS if re.match(
@@ -40,7 +41,8 @@ def start(node, method, path, body=b"", token=ADMIN, source=None):
     print(ascii((node, source, token == ADMIN, method, path, body)), file=JOURNAL)
     connection = http.client.HTTPConnection(node.address if source else "127.0.0.1", 8500, HANGS_S)
     # An agent that refuses the head responds and closes without reading the body.
-    with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+    refused = len(path) > LONG_PATH or "%00" in path
+    with contextlib.suppress(*(BrokenPipeError, ConnectionResetError) if refused else ()):
         (source or node).inside(connection.request, method, "/v1/" + path, body,
                                 {"X-Consul-Token": token})
     return connection
@@ -61,7 +63,7 @@ def send(generator, writer):
         status, reply = call(one(*NODES), method, path, body, token, one(None, *NODES))
     except ERRORS as error:
         # An agent may cut off an oversized request.
-        if len(path) > 12000 or len(body) > 500000:
+        if len(path) > LONG_PATH or len(body) > 500000:
             return False
         raise Failure("%s %.200s gets a response: %r" % (method, path, error))
     if status == 200 and (found := re.search(rb'"(?:AccessorID|ID|Name)": ?"([\w-]+)"', reply)):
