@@ -293,18 +293,18 @@ def set_agent(name, running):
     settle("%s is %s" % (name, hosts[name]))
 
 
-def make_last_resorts_only():
-    """Random changes seldom leave only the instances of a failed node, so this arranges it."""
+def leave_only_node6(state):
+    """Random changes seldom reach every rank, so this leaves only last resorts in this state."""
     for number, i in instances.items():
-        if not hosts[i["host"]]["failed"] and i["host"] in AGENTS:
-            i["meta"], i["state"] = ("true", "passing") if i["host"] == "node6" else (None, "critical")
-            register(i)
-            set_check(i["host"], i["id"], i["state"], i["id"])
-            if i["maintenance"]:
-                toggle_maintenance(number)
-    hosts["node6"]["maintenance"] = False
+        i["meta"], i["state"] = ("true", state) if i["host"] == "node6" else (None, "critical")
+        register(i)
+        set_check(i["host"], i["id"], i["state"], i["id"])
+        if i["maintenance"]:
+            toggle_maintenance(number)
+    hosts["node6"].update(check="passing", maintenance=False)
+    set_check("node6", "disk", "passing")
     put("node6", "agent/maintenance?enable=false")
-    settle("node6 has the only last resorts among the agents")
+    settle("only node6 has last resorts, which are " + state)
 
 
 def main(count):
@@ -331,24 +331,27 @@ def main(count):
             remove(number)
         elif HOSTS[number % len(HOSTS)] in AGENTS and number not in instances:
             add(number)
-    settle("only the agents have instances")
+    reader["only_passing"] = True
+    shell("set_only_passing", "true")
+    leave_only_node6("warning")
     reader["servers"] = False
     shell("crash_servers", "node2", "node3")
     run(count // 4)
     reader["zone"] = False
     shell("crash_servers", "node1")
+    for state in "warning", "critical", "passing":
+        leave_only_node6(state)
     run(count // 8)
-    make_last_resorts_only()
+    leave_only_node6("passing")
     set_agent("node6", False)
     run(count // 8)
     reader["servers"] = reader["zone"] = True
     shell("start_servers")
     set_agent("node6", True)
 
-    shell("say", "names by (rank, servers): %s" % dict(ranks_seen))
     for servers in True, False:
-        for rank in 2, 3:
-            shell("check", "the rank %d occurred, servers=%s" % (rank, servers), "test", ranks_seen[rank, servers], "-gt", 0)
+        for rank in range(4):
+            shell("pass" if ranks_seen[rank, servers] else "fail", "the rank %d occurs, servers=%s" % (rank, servers))
     shell("check", "the secondary has followed by IXFR", "grep", "-q", "zone: sending serial .*: incremental",
           os.environ["T"] + "/node1/log/dnsd.log")
     shell("finish")
