@@ -27,8 +27,8 @@ struct query_log {
  */
 bool query_log_take(struct query_log *, uint64_t ms, uint64_t *left_out);
 /*
- * Writes a name as text with its final dot, and returns the length.  The room must
- * be at least QUERY_LOG_NAME.
+ * Writes a name as text with its final dot, and returns the length.  The room
+ * must be at least QUERY_LOG_NAME.
  */
 size_t query_log_name(char *out, size_t room, const uint8_t *name, size_t len);
 /* "10.0.0.7 udp web.service.consul. A: NOERROR, 3 answers, 99 bytes" */

@@ -20,7 +20,8 @@ STATES = ["passing", "warning", "critical", "critical", "critical"]
 TTL, NEGATIVE_TTL = 30, 5
 SIDECAR = "web-sidecar-proxy"
 # Each name with its tags and its named port.  A zone has only the first three.
-NAMES = [("web.service", (), False), ("v1.web.service", ("v1",), False), ("v2.web.service", ("v2",), False),
+NAMES = [("web.service", (), False), ("v1.web.service", ("v1",), False),
+         ("v2.web.service", ("v2",), False),
          ("v1.v2.web.service", ("v1", "v2"), False), ("web.service.admin.port", (), True)]
 TYPES = ("A", "AAAA", "SRV")
 # The rules of the token of DNS, and the services and hosts that they hide.
@@ -45,7 +46,8 @@ def worst(*states):
 
 def state_of(i, own):
     host = hosts[i["host"]]
-    return worst(own, host["check"], "critical" if host["maintenance"] or host["failed"] else "passing")
+    is_out = host["maintenance"] or host["failed"]
+    return worst(own, host["check"], "critical" if is_out else "passing")
 
 
 def is_healthy(state):
@@ -67,7 +69,8 @@ def rank_of(i):
 def expected(tags, named):
     """Returns the records of a name, as (type, TTL, data)."""
     matching = [i for i in instances.values()
-                if set(tags) <= set(i["tags"]) and (i["named"] or not named) and rank_of(i) is not None]
+                if set(tags) <= set(i["tags"]) and (i["named"] or not named)
+                and rank_of(i) is not None]
     best = min(map(rank_of, matching), default=None)
     ranks_seen[best, reader["servers"]] += 1
     records = set()
@@ -83,34 +86,42 @@ def expected(tags, named):
 def expected_sidecars():
     """Sidecars inherit the metadata, but are never last resorts."""
     return {("SRV", TTL, "%d" % (i["port"] + 2000)) for i in instances.values()
-            if i["sidecar"] and is_healthy(state_of(i, i["sidecar"])) and reader["hidden"] != i["host"]}
+            if i["sidecar"] and is_healthy(state_of(i, i["sidecar"]))
+            and reader["hidden"] != i["host"]}
 
 
 # ---- what DNS says ----
 
 def dig(node, port, *words):
-    return subprocess.run(["ip", "netns", "exec", node.namespace, "dig", "@127.0.0.1", "-p", str(port), "+tcp",
+    return subprocess.run(["ip", "netns", "exec", node.namespace,
+                           "dig", "@127.0.0.1", "-p", str(port), "+tcp",
                            "+tries=1", "+time=20", "+noall", "+comments", "+answer", *words],
                           capture_output=True, text=True).stdout
 
 
 def records_in(text, name):
     rows = [line.split() for line in text.splitlines() if line.startswith(name + ".consul.")]
-    return {(row[3], int(row[1]), " ".join(row[5:7]) if row[3] == "SRV" else row[4]) for row in rows if row[3] in TYPES}
+    return {(row[3], int(row[1]), " ".join(row[5:7]) if row[3] == "SRV" else row[4])
+            for row in rows if row[3] in TYPES}
 
 
 def query(node, port, names):
     """Returns the records of each name, and the status of each of its queries."""
-    text = dig(node, port, *[word for name in names for kind in TYPES for word in (name + ".consul", kind)])
+    words = [word for name in names for kind in TYPES for word in (name + ".consul", kind)]
+    text = dig(node, port, *words)
     statuses = re.findall(r"status: (\w+)", text)
-    return {name: (records_in(text, name), statuses[3 * n:3 * n + 3]) for n, name in enumerate(names)}
+    return {name: (records_in(text, name), statuses[3 * n:3 * n + 3])
+            for n, name in enumerate(names)}
 
 
 def difference_in_queries(node, want):
-    sidecars = [SIDECAR + ".service"] + (["web.connect"] if reader["servers"] and reader["hidden"] != "web" else [])
+    sidecars = [SIDECAR + ".service"]
+    if reader["servers"] and reader["hidden"] != "web":
+        sidecars.append("web.connect")
     answers = query(node, 8600, [*want, *sidecars])
     for name in sidecars:
-        got = {(kind, ttl, data.split()[-1]) for kind, ttl, data in answers[name][0] if kind == "SRV"}
+        got = {(kind, ttl, data.split()[-1])
+               for kind, ttl, data in answers[name][0] if kind == "SRV"}
         if got != expected_sidecars():
             return "%s on %s: %r instead of %r" % (name, node, got, expected_sidecars())
     for name, records in want.items():
@@ -125,7 +136,7 @@ def difference_in_zone(want):
     if "\tSOA\t" not in zone:
         return "there is no zone"
     for name in names:
-        for source, got in ("the zone", records_in(zone, name)), ("the secondary", secondary[name][0]):
+        for source, got in ("the zone", records_in(zone, name)), ("Knot", secondary[name][0]):
             if got != want[name]:
                 return "%s in %s: %r instead of %r" % (name, source, got, want[name])
     return None
@@ -158,8 +169,9 @@ def put(host, path, body=None):
 
 
 def catalog_check(host, check_id, state, service_id=""):
-    put(host, "catalog/register", {"Node": host, "SkipNodeUpdate": True, "Address": "192.0.2.1", "Check": {
-        "Node": host, "CheckID": check_id, "Name": check_id, "ServiceID": service_id, "Status": state}})
+    check = {"CheckID": check_id, "Name": check_id, "ServiceID": service_id, "Status": state}
+    put(host, "catalog/register",
+        {"Node": host, "SkipNodeUpdate": True, "Address": "192.0.2.1", "Check": check})
 
 
 def set_check(host, check_id, state, service_id=""):
@@ -196,7 +208,8 @@ def add(number):
     host = HOSTS[number % len(HOSTS)]
     i = instances[number] = {
         "id": "web%d" % number, "host": host, "port": 8000 + number, "state": rng.choice(STATES),
-        "address": ("fd00::%d" if rng.random() < 0.25 else "10.9.0.%d") % (number + 1), "maintenance": False,
+        "address": ("fd00::%d" if rng.random() < 0.25 else "10.9.0.%d") % (number + 1),
+        "maintenance": False,
         "tags": [tag for tag in ("v1", "v2") if rng.random() < 0.5], "named": rng.random() < 0.4,
         "sidecar": rng.choice([None, "passing", "critical"]) if host in AGENTS else None}
     draw_settings(i)
@@ -269,13 +282,18 @@ def use_token(hidden):
         awaited(node.put, "agent/token/dns", ADMIN, {"Token": secrets[hidden]})
 
 
-def step():
+def can_change(number):
     """Without servers, only the changes that gossip carries are drawn."""
+    host = HOSTS[number % len(HOSTS)]
+    if host not in AGENTS:
+        return reader["servers"]
+    return not hosts[host]["failed"] and (reader["servers"] or number in instances)
+
+
+def step():
     if reader["servers"] and rng.random() < (0.1 if reader["hidden"] is None else 0.4):
         return change_reader()
-    number = rng.choice([n for n in range(8) if HOSTS[n % len(HOSTS)] not in AGENTS and reader["servers"]
-                         or HOSTS[n % len(HOSTS)] in AGENTS and not hosts[HOSTS[n % len(HOSTS)]]["failed"]
-                         and (reader["servers"] or n in instances)])
+    number = rng.choice(list(filter(can_change, range(8))))
     if number not in instances:
         return add(number)
     changes = [change_state] * 4 + [change_settings, toggle_maintenance, change_host, change_host]
@@ -310,7 +328,8 @@ def leave_only_node6(state):
 def main(count):
     for hidden, rules in TOKENS.items():
         policy = put(READER.name, "acl/policy", {"Name": "hides-%s" % hidden, "Rules": rules})
-        secrets[hidden] = put(READER.name, "acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
+        token = put(READER.name, "acl/token", {"Policies": [{"ID": policy["ID"]}]})
+        secrets[hidden] = token["SecretID"]
     use_token(None)
     for name in HOSTS:
         if name in AGENTS:
@@ -351,8 +370,10 @@ def main(count):
 
     for servers in True, False:
         for rank in range(4):
-            shell("pass" if ranks_seen[rank, servers] else "fail", "the rank %d occurs, servers=%s" % (rank, servers))
-    shell("check", "the secondary has followed by IXFR", "grep", "-q", "zone: sending serial .*: incremental",
+            shell("pass" if ranks_seen[rank, servers] else "fail",
+                  "the rank %d occurs, servers=%s" % (rank, servers))
+    shell("check", "the secondary has followed by IXFR",
+          "grep", "-q", "zone: sending serial .*: incremental",
           os.environ["T"] + "/node1/log/dnsd.log")
     shell("finish")
 
