@@ -11,9 +11,10 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 import urllib.parse
 
-from told import DEADLINE_S, told, within
+from told import DEADLINE_S, told
 
 FLAVOR, PROGRAM = sys.argv[1:]
 LATER, OWN = FLAVOR.endswith("-1.15"), FLAVOR.startswith("discoctl")
@@ -105,9 +106,12 @@ def proxies():
             paths.clear()
             with subprocess.Popen([PROGRAM, "connect", *command.split(), option], env={variable: "web"},
                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as child:
-                within(f"{FLAVOR}: connect {command} {option} {'uses' if used else 'ignores'} {variable}",
-                       lambda: path in paths if used else child.poll() is not None and not paths, lambda: paths)
+                deadline = time.monotonic() + DEADLINE_S
+                while path not in paths and child.poll() is None and time.monotonic() < deadline:
+                    time.sleep(0.05)
                 child.kill()
+            told((path in paths) == used,
+                 f"{FLAVOR}: connect {command} {option} {'uses' if used else 'ignores'} {variable}", paths)
 
 
 pathlib.Path("ca").mkdir(exist_ok=True)
