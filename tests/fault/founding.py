@@ -26,6 +26,7 @@ LAG_S = 0.3     # for news to get from gossipd to catalogd
 STALE_S = 5     # for which a server may rely on another's response
 WATCH_S = 6     # how long servers that need not elect a leader are watched
 TOKEN, MANAGEMENT = str(uuid.UUID(int=1)), str(uuid.UUID(int=2))
+BACKUP = TOP / "backup.snap"
 SECURE = {
     "ca_file": str(TOP / "certs/ca.pem"), "cert_file": str(TOP / "certs/server.pem"),
     "key_file": str(TOP / "certs/server.key"), "verify_incoming": True, "verify_outgoing": True,
@@ -40,13 +41,14 @@ class Server(Node):
         self.dir = TOP / name
         self.api = Connection(self, 5)
         self.programs, self.expect, self.node_id, self.security = NEW, 0, "", {}
+        self.restores = False
 
     def start(self, join):
         (self.dir / "consul.json").write_text(json.dumps({
             "bootstrap_expect": self.expect, "node_id": self.node_id,
             "retry_join": [other.address for other in join if other is not self],
             "retry_interval": "1s", "autopilot": {"server_stabilization_time": "1s"},
-            **self.security}))
+            **({"restore": str(BACKUP)} if self.restores else {}), **self.security}))
         shell("launch", self.name, self.programs)
 
     def kill(self):
@@ -65,10 +67,15 @@ class Server(Node):
             except ProcessLookupError:
                 pass
 
-    def ask(self, path):
+    def describe(self):
+        return "%s expects %d%s%s" % (
+            self, self.expect, " and restores" if self.restores else "",
+            "" if self.programs == NEW else " (old)")
+
+    def ask(self, path, token=TOKEN):
         """Returns None if the agent does not respond."""
         try:
-            return self.get(path, TOKEN)
+            return self.get(path, token)
         except ERRORS:
             return None
 
@@ -80,9 +87,10 @@ class Server(Node):
                 for at, what in lines]
 
     def began(self):
-        """Returns the time at which it wrote a first entry, or None."""
+        """Returns the time at which it decided to write a first entry and did so, or None."""
         found = self.events("catalogd", "raft: (bootstrapping a cluster|bootstrapped a single)")
-        return found[-1][0] if found else None
+        decided = self.events("catalogd", "raft: this server (will restore)")
+        return (decided or found)[-1][0] if found else None
 
     def cluster(self):
         return (self.dir / "data/catalog/raft/meta").read_bytes()[32:40].strip(b"\0")
@@ -123,6 +131,7 @@ class Round:
         self.all = self.new + self.existing
         self.plan = []
         self.draw_servers()
+        self.draw_backups(random.Random("%s/%d/backups" % (os.environ["SEED"], number)))
         for i in range(rng.randint(2, 6)):
             rng.choice((self.draw_pause, self.draw_kill, self.draw_firewall, self.draw_firewall))(i)
         if self.existing:
@@ -147,6 +156,33 @@ class Round:
             server.programs = OLD if mixed and i > 0 and rng.random() < 0.4 else NEW
             join = self.existing or rng.sample(self.new[:i], min(i, 1))
             self.at(self.starts[server], "start %s" % server, server.start, join)
+
+    def draw_backups(self, rng):
+        """Only a server of this version reports its backup, so one of them has it."""
+        for server in self.new:
+            server.restores = False
+        if rng.random() < (0.7 if self.existing else 0.4):
+            return
+        rng.choice([s for s in self.new if s.programs == NEW]).restores = True
+        shared, lone = rng.choice((0, 0.5, 1)), rng.choice((0, 0.5))
+        for server in self.new:
+            server.restores |= rng.random() < shared
+            server.expect = 1 if rng.random() < lone else server.expect
+        # All join one that is up, because a server that finds no other does not ask.
+        first = self.new[0]
+        first.restores, first.expect = False, 0 if first.expect == 1 else first.expect
+        if not any(s.restores and s.programs == NEW for s in self.new):
+            self.new[-1].restores, self.new[-1].programs = True, NEW
+        self.starts[first] = -2
+        self.plan.clear()
+        self.at(-2, "start %s" % first, first.start, self.existing)
+        for server in self.new[1:]:
+            self.at(self.starts[server], "start %s" % server, server.start, [first])
+        self.at(-2, "wait for %s" % first, awaited, first.get, "status/leader", TOKEN)
+        if rng.random() < 0.7:
+            # All servers meet before any of them gets a response.
+            for i in range(1, len(self.new)):
+                self.draw_firewall("meet%d" % i, [self.new[i]], "tcp dport 8300")
 
     def at(self, when, what, function, *arguments):
         self.plan.append((when, what, function, arguments))
@@ -178,8 +214,7 @@ class Round:
         server.start(self.all)
 
     def play(self):
-        shell("say", "%s: %s" % (self.name, ", ".join("%s expects %d%s" % (
-            s, s.expect, "" if s.programs == NEW else " (old)") for s in self.all)))
+        shell("say", "%s: %s" % (self.name, ", ".join(s.describe() for s in self.all)))
         if self.existing:
             shutil.rmtree(EXISTING.dir / "data", ignore_errors=True)
             subprocess.run(["cp", "-a", TOP / "existing", EXISTING.dir / "data"], check=True)
@@ -202,21 +237,38 @@ class Round:
                 for (s, at), (other, before) in itertools.permutations(began.items(), 2)
                 if before <= at and s.cluster() != other.cluster()]
 
+    def reporters(self):
+        """Returns the servers that tell the others of their backup."""
+        return [s for s in self.new if s.restores and s.programs == NEW]
+
     def violations(self):
-        return ["%s began a log beside that of %s" % (s, other)
-                for s, at, other, before in self.second_logs()
-                if s.programs == NEW and s.listed(other, at) and
-                (at - before > STALE_S or (other.programs == NEW and other.listed(s, before)))]
+        second = ["%s began a log beside that of %s" % (s, other)
+                  for s, at, other, before in self.second_logs()
+                  if s.programs == NEW and s.listed(other, at) and
+                  (at - before > STALE_S or (other.programs == NEW and other.listed(s, before)))]
+        # A server that found no other at its start logs another line, some time later.
+        empty = ["%s began an empty log beside the backup of %s" % (s, other)
+                 for s in self.new for at, _ in s.events("catalogd", "raft: (bootstrapping) a")
+                 for other in self.reporters() if s.listed(other, at)]
+        return second + empty
+
+    def expected_key(self):
+        """Returns the key that all servers must get, or None if the cluster may be empty."""
+        if self.existing:
+            return "old"
+        began = [s for s in self.new if s.began()]
+        return "saved" if self.reporters() and all(s.restores for s in began) else None
 
     def must_elect(self):
         numbers = [s.expect for s in self.new if s.expect > 0]
-        return self.existing or (len(set(numbers)) == 1 and
-                                 (len(numbers) == 1 or len(numbers) >= numbers[0]))
+        return self.expected_key() or (len(set(numbers)) == 1 and
+                                       (len(numbers) == 1 or len(numbers) >= numbers[0]))
 
     def has_leader(self):
         leaders = {s.ask("status/leader") for s in self.all}
+        key = self.expected_key()
         return len(leaders) == 1 and all(leaders) and (
-            not self.existing or all(s.ask("kv/old?stale") for s in self.all))
+            not key or all(s.ask("kv/%s?stale" % key, MANAGEMENT) for s in self.all))
 
     def follow_doctor(self, restarted):
         """The previous release keeps its first choice, so doctor advises to restart it."""
@@ -258,6 +310,8 @@ def save_existing_cluster():
     EXISTING.programs, EXISTING.expect = OLD or NEW, 1
     EXISTING.node_id = str(uuid.UUID(int=2 ** 127))
     EXISTING.start([])
+    awaited(EXISTING.put, "kv/saved", "", b"data")
+    shell("check", "a backup is saved", "ctl", EXISTING.name, "snapshot", "save", BACKUP)
     awaited(EXISTING.put, "kv/old", "", b"data")
     EXISTING.kill()
     (EXISTING.dir / "data").rename(TOP / "existing")
