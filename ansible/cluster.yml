@@ -9,12 +9,6 @@
   gather_facts: false
   vars_files: [vars.yml]
   tasks:
-    - name: Copy the package
-      ansible.builtin.copy:
-        src: "{{ disco_package }}"
-        dest: /var/cache/disco.deb
-        mode: "0644"
-      register: _copied
     - name: Read the host's status
       ansible.builtin.import_tasks: status.yml
     # This asks all servers, even with --limit, so that a new or reinstalled
@@ -33,8 +27,28 @@
       check_mode: false
     - name: Share the servers' replies  # noqa: run-once[task]
       ansible.builtin.set_fact:
-        _replies: "{{ _survey.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
+        _all_replies: "{{ _survey.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | list }}"
       run_once: true
+    - name: Find the cluster of most servers  # noqa: run-once[task]
+      ansible.builtin.set_fact:
+        _cluster: "{{ _majority_cluster | default('', true) }}"
+      run_once: true
+    - name: Stop if it is not clear which cluster is meant
+      ansible.builtin.fail:
+        msg: >-
+          The servers belong to different clusters, and none of these has a majority:
+          {% for reply in _all_replies %}{% for line in reply.stdout_lines | select('match', 'cluster ') -%}
+          {{ reply.item }} is in {{ line }}. {% endfor %}{% endfor -%}
+          Nothing was changed.  Give each cluster its own inventory.
+      when: _server_clusters | length > 0 and not _cluster
+    - name: Stop for a host of another cluster
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }} belongs to another cluster.  It is in {{ _own_cluster }}, but
+          {{ _issuer ~ ' is in ' ~ _cluster if _cluster else 'this run creates a new one' }}.
+          Nothing was changed on it.  Remove it from the inventory.  To move it to this cluster instead, see
+          "Enroll a host again" in docs/guides/operate.md.
+      when: _is_foreign
     - name: Stop if there is no cluster and this run must not create one
       ansible.builtin.fail:
         msg: >-
@@ -42,6 +56,14 @@
           {{ 'To rule out a second cluster, these must respond too: ' ~ _silent_servers | join(', ')
           if _silent_servers else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
       when: not _enrolled and not _issuer
+    - name: Copy the package
+      ansible.builtin.copy:
+        src: "{{ disco_package }}"
+        dest: /var/cache/disco.deb
+        mode: "0644"
+      register: _copied
+    - name: Compare it with the installed one
+      ansible.builtin.import_tasks: status.yml
     - name: Report that a real run would install the package
       ansible.builtin.debug:
         msg: A real run would install {{ disco_package }}.

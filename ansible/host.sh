@@ -12,6 +12,9 @@ lock=/run/disco-ansible.lock
 package=/var/cache/disco.deb
 ticket=/run/disco-ansible.ticket
 
+# Prints the key and its value, if the credentials have it.
+credential() { sed -n "s/^ *\"$1\": \"\([^\"]*\)\".*/$1 \1/p" $credentials; }
+
 # Prints one line for each fact that is true of this host.
 status() {
 	installed=$(dpkg-query -W -f '${Version} ${db:Status-Status}' disco)
@@ -22,7 +25,9 @@ status() {
 	esac
 	[ -e $credentials ] || return 0
 	echo enrolled
-	echo "datacenter $(sed -n 's/^ *"datacenter": "\([^"]*\)".*/\1/p' $credentials)"
+	credential datacenter
+	# All datacenters share this ID, and it outlasts CA rotations and restores.
+	credential cluster
 	[ ! -e $creating ] || echo creating
 	[ ! -e $fallback ] || echo restarting
 	case $(systemctl is-active disco) in activating | failed) echo failing && return ;; esac

@@ -11,10 +11,23 @@ _enrolled: "{{ 'enrolled' in _status.stdout_lines }}"
 _outdated: "{{ 'outdated' in _status.stdout_lines or (ansible_check_mode and _copied.changed) }}"
 _needs_restart: "{{ _compared.changed or not _enrolled or 'restarting' in _status.stdout_lines }}"
 _comes_last: "{{ 'leader' in _status.stdout_lines and inventory_hostname != _founder }}"
+_own_cluster: "{{ _status.stdout_lines | select('match', 'cluster ') | join }}"
+_is_foreign: >-
+  {{ true if _own_cluster and _own_cluster != _cluster and (_cluster or (_founder and not _enrolled_servers)) else false }}
 
 # ---- the servers, at the start of the run ----
 
-_silent_servers: "{{ groups.disco_servers | reject('in', _replies | map(attribute='item') | list) | list }}"
+# A cluster is named by its line of the status, "cluster ID".
+_server_clusters: "{{ _all_replies | map(attribute='stdout_lines') | flatten | select('match', 'cluster ') | list }}"
+_majority_cluster: >-
+  {%- for line in _server_clusters | unique
+  if 2 * (_server_clusters | select('eq', line) | list | length) > _server_clusters | length -%}
+    {{ line }}
+  {%- endfor -%}
+# A server of another cluster must neither issue tickets nor count as a member.
+_replies: "{{ _all_replies | rejectattr('stdout', 'search', '(?m)^(?!' ~ _cluster ~ ')cluster ') | list }}"
+
+_silent_servers: "{{ groups.disco_servers | reject('in', _all_replies | map(attribute='item') | list) | list }}"
 _enrolled_servers: "{{ _replies | selectattr('stdout_lines', 'contains', 'enrolled') | map(attribute='item') | list }}"
 _working_servers: "{{ _replies | selectattr('stdout_lines', 'contains', 'has-leader') | map(attribute='item') | list }}"
 
