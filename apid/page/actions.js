@@ -7,6 +7,7 @@
 import { chosen, get, here, isHome, path, send } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { guard } from "./permissions.js";
 import { button, code, field, input } from "./widgets.js";
 
 const MEMBER_ALIVE = 1;
@@ -30,7 +31,7 @@ const quoted = word => /^[\w.:@/-]+$/.test(word) ? word : "'" + word.replace(/'/
  * @param {string} where The route.
  * @param {boolean} enabled
  * @param {string} affected What leaves DNS.
- * @returns {HTMLElement}
+ * @returns {HTMLButtonElement}
  */
 function maintenanceButton(name, where, enabled, affected) {
 	const label = enabled ? "End maintenance" : "Start maintenance";
@@ -53,7 +54,7 @@ function maintenanceButton(name, where, enabled, affected) {
 	});
 }
 
-/** @param {string} node @param {string[]} commands @returns {HTMLElement} */
+/** @param {string} node @param {string[]} commands @returns {HTMLButtonElement} */
 function remoteButton(node, commands) {
 	return button("Manage", () => infoDialog("Use the agent on " + node,
 		el("p", {}, "Only the agent on ", code(node), " can do this. ", here.node === "" ?
@@ -67,7 +68,7 @@ function remoteButton(node, commands) {
  * @param {string} name
  * @param {Content} effect
  * @param {() => Promise<unknown>} deregister
- * @returns {HTMLElement}
+ * @returns {HTMLButtonElement}
  */
 function deregisterButton(name, effect, deregister) {
 	return button("Deregister", () => actionDialog({
@@ -105,8 +106,8 @@ async function removeNode(node) {
 	return deregisterInCatalog({ Node: node }, dc).catch(() => null);
 }
 
-/** @param {string} node @param {Check[]} checks @returns {Content} */
-export function nodeActions(node, checks) {
+/** @param {string} node @param {Check[]} checks @returns {HTMLButtonElement} */
+function nodeButton(node, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 
 	if (isLocal(node))
@@ -124,18 +125,25 @@ export function nodeActions(node, checks) {
 }
 
 /**
+ * "leave" needs agent:write, and "force-leave" needs operator:write.
+ * @param {string} node @param {Check[]} checks @returns {Content}
+ */
+export const nodeActions = (node, checks) => guard(nodeButton(node, checks), ["node", node],
+	isLocal(node) || agentCheck(checks) === undefined ? ["node", node] : hasLiveAgent(checks) ? ["agent", node] : ["operator", ""]);
+
+/**
  * @param {string} node
  * @param {{ ID: string, Service: string }} instance
  * @param {Check[]} checks Including the node's.
- * @returns {Content}
+ * @returns {HTMLButtonElement | HTMLButtonElement[]}
  */
-export function instanceActions(node, { ID: id, Service: service }, checks) {
+function instanceButtons(node, { ID: id, Service: service }, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 	const commands = ["maint -enable -service=", "maint -disable -service=", "services deregister -id="]
 		.map(c => c + quoted(id));
 
 	if (id === "consul" && hasAgent)
-		return null;		/* the leader registers it for each server */
+		return [];		/* the leader registers it for each server */
 	if (node.startsWith(LEASE_NODE) && !checks.some(c => c.CheckID === "lease:" + id))
 		return button("Manage", () => infoDialog("Use a server",
 			el("p", {}, "The servers share this instance. Run one of these commands on any of them:"),
@@ -154,3 +162,10 @@ export function instanceActions(node, { ID: id, Service: service }, checks) {
 	return deregisterButton(id, ["This removes the instance on ", code(node), " and its checks from the catalog.",
 		hasAgent ? " It returns if the node's agent starts again." : ""], () => deregisterInCatalog({ Node: node, ServiceID: id }));
 }
+
+/**
+ * The catalog also lets a token that may write a node deregister its services.
+ * @type {(...args: Parameters<typeof instanceButtons>) => Content}
+ */
+export const instanceActions = (node, instance, checks) => [instanceButtons(node, instance, checks)].flat().map(b =>
+	guard(b, ["service", instance.Service], isLocal(node) || hasLiveAgent(checks) ? ["service", instance.Service] : ["node", node]));

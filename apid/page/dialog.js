@@ -4,6 +4,7 @@
  */
 import { ApiError } from "./api.js";
 import { el, put } from "./dom.js";
+import { guard } from "./permissions.js";
 import { askForToken, requireToken } from "./token.js";
 import { button, notice } from "./widgets.js";
 
@@ -79,14 +80,18 @@ export function infoDialog(title, ...body) {
  * @param {Content} action.body
  * @param {string} action.label The text of the button that runs the action.
  * @param {boolean} [action.danger] The action destroys something.
+ * @param {() => import("./permissions.js").Need} [action.need] Returns the permission for what is typed.
  * @param {() => Promise<string>} action.run Returns the message of success, or throws.
  */
-export function actionDialog({ title, body, label, danger = false, run }) {
+export function actionDialog({ title, body, label, danger = false, need, run }) {
 	const submit = el("button", { class: danger ? "primary danger" : "primary" }, label);
 	const result = el("div", { role: "alert" });
 	const dialog = open(title, [body, result], "Cancel", submit);
 	const isRunning = () => submit.hasAttribute("aria-busy");
+	const check = () => need && guard(submit, need());
 
+	check();
+	dialog.addEventListener("input", check);
 	dialog.addEventListener("input", () => dialog.classList.add("typed"));
 	/* One Escape does not discard what the user has typed. */
 	dialog.addEventListener("cancel", e => {

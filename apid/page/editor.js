@@ -9,6 +9,7 @@ import { actionDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
 import { count, el, put } from "./dom.js";
 import { lockPanel } from "./lock.js";
+import { guard } from "./permissions.js";
 import { requireToken } from "./token.js";
 import { bytesOf, decodeValue, encodeValue } from "./value.js";
 import { button, code, facts, field, loading, notice, textarea } from "./widgets.js";
@@ -105,13 +106,14 @@ export function keyEditor(v, key) {
 			el("h2", {}, "Another client " + (stored === null ? "deleted" : "changed") + " this key while you were editing it"),
 			el("p", {}, "Your text is not saved. These are its differences from the current value:"),
 			showDiff(current.original.text, area.value),
-			writeRefusal(stored) ? null : button("Overwrite with my text", confirmOverwrite, "danger")));
+			writeRefusal(stored) ? null : guard(button("Overwrite with my text", confirmOverwrite, "danger"), ["key", key])));
 	}
 
 	function draw() {
 		form.hidden = stored === null && key.includes("\ufffd");
-		save.disabled = writeRefusal(stored) !== null;
-		area.readOnly = save.disabled && !isDirty();
+		save.dataset.locked = String(writeRefusal(stored) !== null);
+		[save, remove].forEach(b => guard(b, ["key", key]));
+		area.readOnly = writeRefusal(stored) !== null && !isDirty();
 		discard.disabled = !isDirty() && edit.index === editOf(stored).index;
 		remove.hidden = stored === null;
 		put(valueField.querySelector(".hint"), HINTS[edit.original.format]);

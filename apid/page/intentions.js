@@ -7,6 +7,7 @@
 import { get, path, send, watch } from "./api.js";
 import { actionDialog, failure } from "./dialog.js";
 import { el, put, state } from "./dom.js";
+import { guard } from "./permissions.js";
 import { button, code, field, filteredList, heading, input, notice, select } from "./widgets.js";
 
 const ROUTE = path("connect", "intentions");
@@ -65,6 +66,7 @@ function editIntention(old) {
 		body: [field("Source service", source, "The service that connects, or * for all services."),
 			field("Destination service", destination), field("Action", action), field("Description", description)],
 		label: old === null ? "Create" : "Save",
+		need: () => ["intention", destination.value.trim()],
 		async run() {
 			await save({ SourceName: old?.SourceName ?? source.value.trim(), DestinationName: old?.DestinationName ?? destination.value.trim(),
 				Action: action.value, Description: description.value }, old);
@@ -109,8 +111,10 @@ function checkForm() {
 
 /** @param {import("./widgets.js").View} v */
 export function intentions(v) {
+	const create = button("New intention", () => editIntention(null), "primary");
+
 	v.main.append(heading({ title: "Intentions", summary: "Intentions allow or deny connections in the service mesh. The first match decides.",
-		actions: button("New intention", () => editIntention(null), "primary") }));
+		actions: create }));
 	const rows = filteredList(v, {
 		noun: "intention",
 		key: keyOf,
@@ -121,10 +125,19 @@ export function intentions(v) {
 			{ name: "Destination", cell: x => shown(x.DestinationName) },
 			{ name: "Action", cell: x => x.Action ? state(x.Action) : el("span", { class: "tag" }, "HTTP rules") },
 			{ name: "Description", wide: true, cell: x => x.Description },
-			{ name: "", cell: x => [x.Action ? button("Edit", () => editIntention(x)) : null, button("Delete", () => deleteIntention(x), "danger")] },
+			{ name: "", cell: x => [...x.Action ? [button("Edit", () => editIntention(x))] : [], button("Delete", () => deleteIntention(x), "danger")]
+				.map(b => guard(b, ["intention", x.DestinationName])) },
 		],
 	});
 
 	v.main.append(checkForm());
-	watch(ROUTE, rows.set, v);
+	const services = get(path("catalog", "services"), { signal: v.signal, params: { stale: "" } }).then(Object.keys, () => null);
+
+	watch(ROUTE, async (/** @type {Intention[]} */ all, partial) => {
+		rows.set(all, partial);
+		/* The API cannot tell whether a token may write any intention, so the UI tries the names that it knows. */
+		const known = await services, names = known === null ? [] : ["", ...known, ...all.map(x => x.DestinationName)];
+
+		guard(create, ...[...new Set(names)].map(name => /** @type {import("./permissions.js").Need} */ (["intention", name])));
+	}, v);
 }

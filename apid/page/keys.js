@@ -5,6 +5,7 @@ import { get, path, send, watch } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { count, el, hash, put } from "./dom.js";
 import { keyEditor } from "./editor.js";
+import { guard } from "./permissions.js";
 import { folderRollback, rollbackAddress } from "./rollback.js";
 import { keyHistory } from "./versions.js";
 import { button, code, field, filteredList, heading, input, textarea } from "./widgets.js";
@@ -43,6 +44,7 @@ function createKey(prefix) {
 		title: "New key",
 		body: [field("Key", name, "Slashes separate folders."), field("Value", value)],
 		label: "Create",
+		need: () => ["key", name.value],
 		async run() {
 			const key = name.value;
 
@@ -80,7 +82,7 @@ async function deleteFolder(v, prefix) {
 /** @param {View} v @param {string} prefix */
 function folder(v, prefix) {
 	const isFolder = (/** @type {string} */ k) => k !== prefix && k.endsWith("/");
-	const remove = button("Delete folder", () => deleteFolder(v, prefix), "danger");
+	const remove = guard(button("Delete folder", () => deleteFolder(v, prefix), "danger"), ["key", prefix, "write-prefix"]);
 
 	remove.hidden = true;
 	v.main.append(heading({ ...headingOf(prefix), actions: [remove,

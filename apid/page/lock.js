@@ -4,6 +4,7 @@
 import { follow, path, send } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { count, el, hash, put } from "./dom.js";
+import { guard } from "./permissions.js";
 import { button, code, facts } from "./widgets.js";
 
 const POLL_MS = 10000;
@@ -58,7 +59,7 @@ export function lockPanel(v, key, at) {
 			put(at, facts([["Held by node", session && el("a", { href: hash("nodes", session.Node) }, session.Node)],
 				["Session name", session?.Name], ["Held for", seconds > 0 && "at least " + age(seconds)],
 				["Session TTL", session && (session.TTL || "none")], ["Behavior", session?.Behavior],
-				["If the lock is stuck", release]]));
+				["If the lock is stuck", session ? guard(release, ["session", session.Node]) : release]]));
 		}
 		const release = button("Release lock", () => confirmRelease(id), "danger");
 

@@ -10,7 +10,9 @@ import { intentions } from "./intentions.js";
 import { keys } from "./keys.js";
 import { map } from "./map.js";
 import { now } from "./now.js";
+import { forgetPermissions } from "./permissions.js";
 import { policies } from "./policies.js";
+import { roles } from "./roles.js";
 import { search } from "./search.js";
 import { restoreToken, watchToken } from "./token.js";
 import { tokens } from "./tokens.js";
@@ -21,7 +23,8 @@ import { code, emptyState, heading } from "./widgets.js";
 const SECTIONS = [
 	["", [["now", "Overview", now], ["search", "Search", search]]],
 	["Catalog", [["services", "Services", services], ["nodes", "Nodes", nodes], ["checks", "Checks", checks], ["kv", "Keys", keys]]],
-	["Access", [["intentions", "Intentions", intentions], ["tokens", "Tokens", tokens], ["policies", "Policies", policies]]],
+	["Access", [["intentions", "Intentions", intentions], ["tokens", "Tokens", tokens], ["policies", "Policies", policies],
+		["roles", "Roles", roles]]],
 	["Cluster", [["members", "Members", members], ["servers", "Servers", servers], ["map", "Latency map", map]]],
 ];
 const VIEWS = new Map(SECTIONS.flatMap(([, views]) => views.map(([address, , view]) => [address, view])));
@@ -101,6 +104,7 @@ function show(first) {
 		else
 			a.removeAttribute("aria-current");
 	main.replaceChildren();
+	forgetPermissions();
 	menu.setAttribute("aria-expanded", "false");
 	(VIEWS.get(at.view) ?? notFound)({
 		main, signal: leave.signal, rest: at.rest, params: at.params, remember, title, failed,

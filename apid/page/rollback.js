@@ -3,9 +3,11 @@
  * user confirms the plan that the view shows, and the servers apply no other.
  */
 import { get, path, send } from "./api.js";
+import { author } from "./author.js";
 import { actionDialog, failure } from "./dialog.js";
 import { count, el, hash, put, table, time } from "./dom.js";
 import { list } from "./list.js";
+import { guard } from "./permissions.js";
 import { button, code, emptyState, loading, notice } from "./widgets.js";
 
 /**
@@ -60,7 +62,7 @@ function changeTable(prefix, plan) {
 	/** @type {import("./widgets.js").Column<Change>[]} */
 	const columns = [
 		{ name: "Time", cell: c => Date.parse(c.Time) > 0 ? time(c.Time) : "Unknown" },
-		{ name: "Author", wide: true, cell: c => c.Author },
+		{ name: "Author", wide: true, cell: c => author(c.Author) },
 		{ name: "Deleted", n: true, cell: c => c.Deleted },
 		{ name: "Replaced", n: true, cell: c => c.Replaced },
 		{ name: "", cell: c => c.Index - 1 === plan.Version ? el("span", { class: "tag" }, "selected") :
@@ -87,7 +89,8 @@ export function folderRollback(v, prefix) {
 		return [changeTable(prefix, plan), el("h2", {}, "Plan"), warnings(plan),
 			plan.Refusal ? notice("bad", "Cannot roll back: " + plan.Refusal + ".") :
 				writes(plan) === 0 ? notice("info", "There is nothing to write for this change.") :
-					el("p", {}, button("Roll back " + count(writes(plan), "key"), () => confirmPlan(prefix, plan, load), "primary"))];
+					el("p", {}, guard(button("Roll back " + count(writes(plan), "key"), () => confirmPlan(prefix, plan, load), "primary"),
+						["key", plan.Keys.find(k => k.Action !== "skip")?.Key ?? prefix]))];
 	}
 
 	async function load() {

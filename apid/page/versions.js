@@ -2,10 +2,12 @@
  * The history of a key: its versions, what each of them changed, and rollback.
  */
 import { get, path, send, watch } from "./api.js";
+import { author } from "./author.js";
 import { actionDialog, infoDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
 import { el, put, time } from "./dom.js";
 import { writeRefusal } from "./editor.js";
+import { guard } from "./permissions.js";
 import { decodeValue } from "./value.js";
 import { button, code, emptyState, loading, notice } from "./widgets.js";
 
@@ -103,8 +105,8 @@ export function keyHistory(v, key) {
 					el("h2", {}, "Version " + version.ModifyIndex, " ",
 						version.Deleted ? el("span", { class: "tag" }, "deleted") :
 							version.Current ? el("span", { class: "tag" }, "current") : null),
-					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? " by " + version.Author : "")),
-				version.Current || version.Deleted ? null : button("Roll back", () => rollBack(v.signal, key, version, refresh))),
+					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? [" by ", author(version.Author)] : "")),
+				version.Current || version.Deleted ? null : guard(button("Roll back", () => rollBack(v.signal, key, version, refresh)), ["key", key])),
 			details);
 	}
 
@@ -114,6 +116,6 @@ export function keyHistory(v, key) {
 			emptyState("No history", "The servers keep previous versions only below a prefix that has a retention rule. To add a rule, run ",
 				code("discoctl kv retention set PREFIX"), ".") :
 			[el("ol", { class: "cards" }, versions.map(card)),
-				el("div", { class: "buttons" }, button("Purge history", () => purge(key, refresh), "danger"))]),
+				el("div", { class: "buttons" }, guard(button("Purge history", () => purge(key, refresh), "danger"), ["key", key]))]),
 	{ ...v, every: POLL_MS });
 }

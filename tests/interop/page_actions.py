@@ -199,6 +199,10 @@ def without_token(narrow):
 
 
 def with_narrow_token():
+    # The buttons stay enabled if the UI cannot ask for the token's permissions.
+    b.js("""const original = fetch;
+        window.fetch = (url, options) => String(url).includes("/acl/authorize") ?
+          Promise.reject(new Error("no response")) : original(url, options);""")
     api("PUT", "kv/other", "theirs")
     open_key("other")
     fill("value", "mine")

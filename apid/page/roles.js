@@ -1,0 +1,62 @@
+/*
+ * ACL roles, and what they grant.
+ */
+import { aclList, aclPage, deleteButton, editButton, identities, links, LOCAL, policyChoice, readUnchanged } from "./acl.js";
+import { get, path, send } from "./api.js";
+import { actionDialog } from "./dialog.js";
+import { el, tags } from "./dom.js";
+import { linkedTokens } from "./tokens.js";
+import { code, facts, field, input } from "./widgets.js";
+
+/** @type {import("./acl.js").Kind} */
+const KIND = { noun: "role", plural: "roles", id: r => r.ID, name: r => r.Name,
+	summary: "A role is a named set of policies and identities that tokens share." };
+
+/** @typedef {import("./widgets.js").View} View */
+/** @typedef {import("./acl.js").Grants & { ID: string, Name: string, Description: string, ModifyIndex: number }} Role */
+
+/** @param {View} v @param {Role | null} role null creates one. */
+async function editRole(v, role) {
+	const policies = await policyChoice(v, role?.Policies);
+	const name = input("name", { required: true, value: role?.Name }), description = input("description", { value: role?.Description });
+
+	if (policies !== null)
+		actionDialog({
+			title: role === null ? "New role" : "Edit role",
+			body: [field("Name", name), field("Description", description), policies.element],
+			label: role === null ? "Create" : "Save",
+			async run() {
+				const where = role === null ? path("acl", "role") : path("acl", "role", role.ID);
+				const current = role === null ? {} : await readUnchanged(where, role.ModifyIndex);
+
+				await send("PUT", where, { body: JSON.stringify({ ...current, Name: name.value, Description: description.value, Policies: policies.chosen() }) });
+				return (role === null ? "Created " : "Saved ") + name.value + ".";
+			},
+		});
+}
+
+/** @param {View} v @param {Role} r */
+async function describe(v, r) {
+	const [users, ...policies] = await Promise.all([get(path("acl", "tokens"), { params: { ...LOCAL, role: r.ID } }),
+		...(r.Policies ?? []).map(p => get(path("acl", "policy", p.ID), { params: LOCAL }))]);
+
+	return {
+		summary: r.Description,
+		actions: [deleteButton(KIND, r.ID, "Every token with the role ", code(r.Name), " loses its permissions."), editButton("Edit", () => editRole(v, r))],
+		content: [facts([["ID", code(r.ID)], ["Policies", policies.length === 0 ? "None" : links("policies", r.Policies)],
+			["Identities", tags(identities(r))], ["Linked tokens", linkedTokens(users)]]),
+		policies.map(p => [el("h2", {}, "Rules of " + p.Name, p.Datacenters?.length ? " in " + p.Datacenters.join(", ") : ""),
+			el("pre", { class: "rules" }, p.Rules?.trim() || "This policy has no rules.")])],
+	};
+}
+
+/** @param {View} v */
+export function roles(v) {
+	if (v.rest.length > 0)
+		return aclPage(v, KIND, (/** @type {Role} */ r) => describe(v, r));
+	return aclList(v, KIND, () => editRole(v, null),
+		(/** @type {Role} */ r) => [r.Name, r.Description, r.ID, ...(r.Policies ?? []).map(p => p.Name), ...identities(r)].join(" "), [
+			{ name: "Description", cell: r => r.Description },
+			{ name: "Permissions", wide: true, cell: r => [links("policies", r.Policies), tags(identities(r))] },
+		]);
+}
