@@ -12,13 +12,6 @@ const ALIVE = 1, LEFT = 3, FAILED = 4;	/* a member's status */
 const line = document.getElementById("alone");
 let said = "";
 
-/* The filter for instances with a check that fails. */
-export const CRITICAL = "Checks.Status == critical";
-/* The IDs of the checks that stand for maintenance mode. */
-export const MAINTENANCE = /^_(node|service)_maintenance/;
-/* The filter for critical instances that are not in maintenance. */
-export const FAILING = CRITICAL + " and not Checks.CheckID matches \"" + MAINTENANCE.source + "\"";
-
 const isServer = m => m.Tags.role === "consul";
 const check = (node, id, name, status, output, service = {}) => ({ Node: node, CheckID: id, Name: name,
 	Status: status, Output: output, ServiceID: service.ID || "", ServiceName: service.Service || "" });
@@ -81,16 +74,14 @@ function lists(nodes) {
 	const all = [...nodes.values()], checks = all.flatMap(n => n.Checks);
 	const instances = all.flatMap(n => n.Services.map(s => ({ Node: n, Service: s,
 		Checks: n.Checks.filter(c => c.ServiceID === "" || c.ServiceID === s.ID) })));
-	const fails = i => i.Checks.some(c => c.Status === "critical");
-	const isPlanned = i => i.Checks.some(c => MAINTENANCE.test(c.CheckID));
 
-	return (where, { filter, summary }) => {
+	return (where, { summary }) => {
 		const [, what, rest] = /^\/v1\/(internal\/ui\/\w+|health\/\w+|status\/leader)\/?(.*)$/.exec(where) || [];
 		const name = decodeURIComponent(rest || "");
 
 		switch (what) {
 		case "internal/ui/services":
-			return sums(instances.filter(i => filter === FAILING ? fails(i) && !isPlanned(i) : filter !== CRITICAL || fails(i)));
+			return sums(instances);
 		case "internal/ui/nodes":
 			return summary !== undefined ? all.map(nodeSum) : undefined;	/* else: what is frozen */
 		case "internal/ui/node":

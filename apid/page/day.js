@@ -2,20 +2,27 @@
  * What the last day was like: from rows of the history and the present state to
  * spans of time, and to words.  It asks and draws nothing.
  *
- * A service, an instance or a node is as bad as the worst of what belongs to it.
+ * The rule of status.js applies at each moment.
  * What no row tells is unknown, never well.
  */
 import { clock, count } from "./dom.js";
+import { checkStatus, LABELS, STATUSES } from "./status.js";
 
 const KEPT = 16;		/* rows that servers keep of one thing */
 const SURE = 2000;		/* a class with fewer has lost none to make room */
+const FIRST_RESULT_MS = 300000;	/* a new check that stayed critical for longer has probably failed */
 const SHOWN = 5;		/* spans that are put into words */
 
 /* Of several things the worst counts.  0: it is not there, or tells nothing. */
-const WELL = 1, UNKNOWN = 2, WARNING = 3, CRITICAL = 4;
-const LEVELS = new Map([["alive", WELL], ["registered", WELL], ["warning", WARNING],
-	["critical", CRITICAL], ["failed", CRITICAL], ["on", CRITICAL]]);
-const STATES = ["unknown", "passing", "unknown", "warning", "critical"];
+const STATES = ["unknown", "passing", "unknown", ...STATUSES.slice(0, -1).reverse()];
+const [WELL, MAINTENANCE, WAITING, CRITICAL] = ["passing", "maintenance", "waiting", "critical"].map(s => STATES.indexOf(s));
+const UNKNOWN = 2;
+const LEVELS = new Map([["alive", WELL], ["registered", WELL], ["failed", CRITICAL], ["on", MAINTENANCE],
+	...STATUSES.slice(0, -1).map(s => [s, STATES.indexOf(s)])]);
+
+/* The status that a row has given its check.  A check without a previous status is new. */
+export const statusAfter = r => checkStatus({ CheckID: r.CheckID, ServiceName: r.Service || "", Status: r.To, Output: r.Why || "",
+	Type: r.From ? "" : "new" });
 
 const ends = r => r.Kind !== "check" && (r.To === "deregistered" || r.To === "left");
 
@@ -37,7 +44,7 @@ export function reach(rows, partly) {
  * says.  Returns [{ from, to, state, why }] from `from` to `now`, without holes.
  */
 export function spans(rows, { own, count = 1, status, since, from, now }) {
-	const owners = new Map(), things = new Map(), n = [0, 0, 0, 0, 0], steps = [], pieces = [];
+	const owners = new Map(), things = new Map(), nodes = new Map(), n = STATES.map(() => 0), steps = [], pieces = [];
 	const start = Math.min(Math.max(from, since), now);
 	let at = now, there = 0;
 
@@ -51,11 +58,22 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 
 		return l === WELL && r.Kind !== own ? 0 : l;
 	}
+	/* Maintenance covers the checks of its instance, and those of its node count for other instances only. */
+	function recount({ owners: all, self }, by) {
+		const has = (o, l) => o?.things.some(t => t.is === l), worst = o => Math.max(0, ...o.things.map(t => t.is));
+
+		for (const o of all) {
+			const covered = has(self, MAINTENANCE) || has(o, MAINTENANCE) ||
+				(o === self && all.length > 1 && all.every(x => x === self || has(x, MAINTENANCE)));
+
+			n[covered ? MAINTENANCE : worst(o)] += by;
+		}
+	}
 	function set(t, to) {
-		n[t.is]--;
-		n[to]++;
+		recount(t.o.node, -1);
 		there += t.own ? (to > 0) - (t.is > 0) : 0;
 		t.is = to;
+		recount(t.o.node, 1);
 	}
 	function mark(when, why) {
 		const l = there > 0 ? Math.max(WELL, n.findLastIndex(x => x > 0)) : 0, last = pieces.at(-1);
@@ -72,16 +90,23 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	for (const r of rows.filter(x => x.Kind !== "server").reverse()) {
 		const kind = r.Kind === "node" ? "member" : r.Kind;
 		const owner = r.Node + "\n" + (r.ServiceID || ""), thing = owner + "\n" + kind + (r.CheckID || "");
-		let o = owners.get(owner), t = things.get(thing), to = level(r, r.To);
+		let o = owners.get(owner), t = things.get(thing), to = level(r, r.Kind === "check" ? statusAfter(r) : r.To);
 
-		if (o === undefined)
-			owners.set(owner, o = { life: 0, things: [] });
+		if (!nodes.has(r.Node))
+			nodes.set(r.Node, { owners: [], self: undefined });
+		if (o === undefined) {
+			owners.set(owner, o = { life: 0, things: [], node: nodes.get(r.Node) });
+			o.node.owners.push(o);
+			o.node.self ??= r.ServiceID ? undefined : o;
+		}
 		if (t === undefined) {
 			things.set(thing, t = { o, own: kind === own, is: 0, rows: 0, life: 0, first: null });
 			o.things.push(t);
 			if (t.own && to > 0)
 				count--;
 		}
+		if (to === WAITING && t.first !== null && Date.parse(t.first.Time) - Date.parse(r.Time) > FIRST_RESULT_MS)
+			to = CRITICAL;
 		if (ends(r))
 			o.life++;
 		else if (t.life === o.life && t.first?.From && t.first.From !== r.To)
@@ -104,9 +129,12 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	}
 
 	/* The present state: what is worse has no row, so it began before them; what is better changed without one. */
-	const is = LEVELS.get(status) || WELL, last = pieces.at(-1).level;
+	const is = LEVELS.get(status) || WELL;
+	if (is === CRITICAL && pieces.at(-1).level === WAITING)		/* a first result that fails has no row */
+		pieces.at(-1).level = is;
+	const last = pieces.at(-1).level;
 	if (last < is && last !== UNKNOWN && last !== 0)
-		for (const p of pieces.filter(p => p.level === WELL || p.level === WARNING))
+		for (const p of pieces.filter(p => p.level === WELL || (p.level > UNKNOWN && p.level < is)))
 			p.level = is;
 	for (let i = pieces.length - 1; last > is && i >= 0 && pieces[i].level > is; i--)
 		pieces[i].level = UNKNOWN;
@@ -129,7 +157,7 @@ export function words(day) {
 	const first = day[0], last = day.at(-1);
 	const told = day.filter(s => s.state !== "passing" || s === last).reverse(), more = told.length - SHOWN;
 
-	return told.slice(0, SHOWN).map(s => (s.state === "critical" ? "failing" : s.state) +
+	return told.slice(0, SHOWN).map(s => (LABELS[s.state] ?? s.state) +
 		(s === last ? s === first ? " throughout" : " since " + clock(s.from) :
 			s === first ? " until " + clock(s.to) : " from " + clock(s.from) + " to " + clock(s.to)) +
 		(s.why ? " (" + s.why + ")" : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
@@ -140,7 +168,7 @@ export function briefWords(day) {
 	const last = day.at(-1), earlier = day.slice(0, -1);
 	const n = earlier.filter(s => s.state === "critical" || s.state === "warning").length;
 
-	return [(last.state === "critical" ? "failing" : last.state) + (earlier.length === 0 ? " throughout" : " since " + clock(last.from)),
+	return [(LABELS[last.state] ?? last.state) + (earlier.length === 0 ? " throughout" : " since " + clock(last.from)),
 		n > 0 && count(n, "earlier problem"),
 		earlier[0]?.state === "unknown" && "unknown until " + clock(earlier[0].to)].filter(Boolean).join("; ");
 }

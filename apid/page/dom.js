@@ -33,15 +33,10 @@ export const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 /* A word, a sign and a colour: none of them alone. */
 const STATES = {
 	passing: ["ok", "✓"], alive: ["ok", "✓"], healthy: ["ok", "✓"], running: ["ok", "✓"], allow: ["ok", "✓"],
-	notice: ["", "i"], deny: ["bad", "✕"],
+	maintenance: ["planned", "‖"], waiting: ["planned", "…"], notice: ["", "i"], deny: ["bad", "✕"],
 	warning: ["warn", "!"], starting: ["warn", "!"], leaving: ["warn", "!"], left: ["warn", "–"],
 	critical: ["bad", "✕"], failed: ["bad", "✕"], down: ["bad", "✕"], unhealthy: ["bad", "✕"],
 };
-
-/* From what to what, as the history says it. */
-export function change(from, to) {
-	return [from ? from + " → " : "", Object.hasOwn(STATES, to) ? state(to) : to];
-}
 
 export function state(word, text = word) {
 	const [kind, sign] = Object.hasOwn(STATES, word) ? STATES[word] : ["", "?"];

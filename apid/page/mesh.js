@@ -10,7 +10,8 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
 
 /**
  * @typedef {import("./sidecars.js").Upstream} Upstream
- * @typedef {{ Node: { Datacenter: string }, Service: import("./sidecars.js").Service, Checks: { Status: string }[] }} Instance
+ * @typedef {{ Node: { Datacenter: string }, Service: import("./sidecars.js").Service,
+ *     Checks: import("./status.js").Check[] }} Instance
  * @typedef {{ SourceName: string, DestinationName: string, Precedence: number, Action?: string, JWT?: object,
  *     SourcePeer?: string, SourceSamenessGroup?: string }} Intention
  * @typedef {{ Upstream: string, Datacenter: string, Attempts: number, Failures: number, Failing: boolean,

@@ -38,6 +38,9 @@ export function ownLabels(instance, common) {
  */
 export const labelList = texts => texts.length === 0 ? null : el("ul", { class: "labels" }, texts.map(t => el("li", {}, code(t))));
 
+/** @param {string} service @returns {string} */
+export const domainName = service => [service, "service", ...isHome() ? [] : [chosen()], here.domain || "consul"].join(".");
+
 /**
  * Returns null for a service whose name does not fit into a host name.
  * @param {string} service @returns {import("./widgets.js").Content}
@@ -45,10 +48,8 @@ export const labelList = texts => texts.length === 0 ? null : el("ul", { class: 
 function dnsName(service) {
 	if (!/^[\w-]{1,63}(\.[\w-]{1,63})*$/.test(service))
 		return null;
-	const name = [service, "service", ...isHome() ? [] : [chosen()], here.domain || "consul"].join(".");
-
 	/* Only a token with agent:read sees the agent's domain. */
-	return [labelList([name]), here.domain ? null : el("p", { class: "hint" }, "This assumes the default domain.")];
+	return [labelList([domainName(service)]), here.domain ? null : el("p", { class: "hint" }, "This assumes the default domain.")];
 }
 
 /** @param {string} service @param {Labels} common @returns {HTMLElement | null} */

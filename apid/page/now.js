@@ -1,14 +1,19 @@
 /*
- * The first view: what fails or is in maintenance, why and since when; the other
- * checks that do not pass; and the findings of "discoctl doctor".
+ * The first view: what fails, is in maintenance or is new, why and since when; the
+ * other checks that do not pass; and the findings of "discoctl doctor".
  */
-import { CRITICAL, FAILING, MAINTENANCE } from "./alone.js";
 import { follow, get, here, known, path } from "./api.js";
+import { author, shortToken } from "./author.js";
 import { showConditions } from "./conditions.js";
-import { change, compare, count, el, hash, put, state, time } from "./dom.js";
+import { statusAfter } from "./day.js";
+import { compare, count, el, hash, put, state, time } from "./dom.js";
 import { list } from "./list.js";
+import { ALL_ROWS } from "./paging.js";
 import { followHistory, followRuns, saw, showSince, since } from "./past.js";
-import { ownerOf, sidecarOwners } from "./sidecars.js";
+import { authorize } from "./permissions.js";
+import { foldSidecars, ownerOf } from "./sidecars.js";
+import { badge, checkStatus, followChecks, LABELS, nodeChecks, noneHealthy, repeats, serviceHealth, share, statusOf,
+	UNUSABLE } from "./status.js";
 import { heading, loading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;
@@ -18,22 +23,21 @@ const MINUTE_MS = 60000;
 const SERVERS_MS = 30000;
 const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
 const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
-const FAILING_MAX = 100000;	/* services whose instances are counted */
+const REASONS_SHOWN = 3;
 
-const isMaintenance = c => MAINTENANCE.test(c.CheckID);
-/* An alias check, such as a sidecar's, repeats the maintenance of its target. */
-const repeatsMaintenance = c => /^Aliased check "(Node|Service) Maintenance Mode"/.test(c.Output);
+/* A dead node's other checks say nothing, so its failure explains the rest. */
+function causeOf(checks, status) {
+	const some = checks.filter(c => checkStatus(c) === status);
 
-/* What explains others comes first: a dead node's checks say nothing. */
-const weight = c => c.CheckID === "serfHealth" ? 3 : isMaintenance(c) ? 2 : 1;
-const worst = checks => checks.reduce((a, c) => a === null || weight(c) > weight(a) ? c : a, null);
+	return some.find(c => c.CheckID === "serfHealth") ?? some[0];
+}
 
 function reason(c) {
 	if (c.CheckID === "serfHealth")
 		return "the agent is unreachable";
-	if (isMaintenance(c))
-		return "in maintenance" + (c.Notes ? ": " + c.Notes : "");
-	return c.Name + ": " + ((c.Output || "").trim().split("\n")[0] || "no output");
+	if (checkStatus(c) === "maintenance")
+		return (c.ServiceID || "the node") + " is in maintenance" + (c.Notes ? ": " + c.Notes : "");
+	return c.Name + (checkStatus(c) === "waiting" ? " has not run yet" : ": " + (c.Output.trim().split("\n")[0] || "no output"));
 }
 
 /* The last of them made it so. */
@@ -43,95 +47,73 @@ function latest(checks) {
 	return all.reduce((a, s) => a === null || s.at > a.at ? s : a, null);
 }
 
-function group(checks, name) {
-	const groups = new Map();
+/* Returns the services that have critical checks.  The totals can be older than the checks. */
+function affected(index, totals) {
+	const listed = new Set(totals.map(s => s.Name));
+	const late = [...index.services].filter(([name, checks]) => !listed.has(name) && checks.some(c => c.Status === "critical"))
+		.map(([Name]) => ({ Name, Nodes: null, Kind: ownerOf(Name) && "connect-proxy" }));
 
-	for (const c of checks)
-		if (groups.has(c[name]))
-			groups.get(c[name]).push(c);
-		else
-			groups.set(c[name], [c]);
-	groups.delete("");
-	return groups;
-}
-
-const ownersOf = (bad, all) => sidecarOwners([...bad?.values() ?? [], ...all?.values() ?? []]);
-const instanceCount = (sums, name) => sums?.get(name)?.InstanceCount ?? 0;
-
-/* Returns a function that is false for the checks of nodes and instances in maintenance, and of their sidecars. */
-function unplannedAmong(critical) {
-	const planned = new Set(critical.filter(isMaintenance).map(c => c.Node + "/" + c.ServiceID));
-
-	return c => !["", c.ServiceID, ownerOf(c.ServiceID)].some(id => planned.has(c.Node + "/" + id));
+	return foldSidecars([...totals, ...late]).map(s => ({ ...s, health: serviceHealth(index, s) }));
 }
 
 /*
- * Returns the rows of what fails, and those of what is in maintenance, which have the status "notice".
- * By service, bad has the totals of the critical instances, and failing those that are not in
- * maintenance.  all has those of all instances, at least for the same services.  Each is null until it is known.
+ * Returns a row for each status that makes instances of a service, or a node, unusable.
+ * A service without a healthy instance is in the section "critical" whatever the cause.
  */
-function problems(critical, { bad, failing, all }) {
-	const nodes = group(critical.filter(c => c.ServiceID === ""), "Node"), services = group(critical, "ServiceName");
-	const names = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, all);
-	const isUnplanned = unplannedAmong(critical), rows = [];
-	/* A service's own checks come before those of its nodes. */
-	const causesOf = (name, sums, wanted) => [services.get(name) ?? [], (sums?.get(name)?.Nodes ?? []).flatMap(n => nodes.get(n) ?? [])]
-		.map(checks => checks.filter(wanted)).find(checks => checks.length > 0) ?? [];
-	/* Without a cause, it passes again, and the sums are older. */
-	const add = (view, name, order, status, text, causes) => causes.length > 0 && rows.push({ view, name, order, status, text,
-		cause: worst(causes), why: (view === "nodes" ? "" : worst(causes).Node + ": ") + reason(worst(causes)), since: latest(causes) });
+function problems(index, services) {
+	const rows = [];
+	const add = (section, view, name, order, status, element, causes) => rows.push({ section, view, name, order, status, element, causes,
+		text: element.lastChild.textContent, why: [...new Set(causes.map(c => (view === "nodes" ? "" : c.Node + ": ") + reason(c)))],
+		since: latest(causes) });
 
-	for (const name of names) {
-		const owner = owners.get(name), what = owner === undefined ? "" : "sidecars ";
-		const n = instanceCount(all, name), b = instanceCount(bad, name);
-		const share = some => some > 0 && n > 0 ? some + " of " + n + " " + what : what;
+	for (const { Name, Nodes, health } of services)
+		for (const [t, noun] of [[health.instances, "instances"], [health.sidecars, "sidecars"]]) {
+			const statuses = UNUSABLE.filter(s => t.by[s].length > 0), down = t.down && Nodes !== null;
+			const causes = s => t.by[s].map(checks => causeOf(checks, s));
 
-		/* A sidecar is critical whenever its instance is. */
-		if (names.has(owner) && (causesOf(owner, failing, isUnplanned).length > 0 || b <= instanceCount(bad, owner)))
-			continue;
-		if (n > 0 && b >= n) {
-			add("services", owner ?? name, 0, "critical", "no healthy " + (what.trim() || "instances"), causesOf(name, bad, () => true));
-			continue;
+			if (down)
+				add("critical", "services", Name, t.status === "critical" ? 0 : 1, t.status, noneHealthy(t, noun), statuses.flatMap(causes));
+			for (const s of statuses.filter(s => !down || s !== "critical"))
+				add(s, "services", Name, 3, s, Nodes === null ? badge(s) : share(t, s, noun === "sidecars" ? "sidecars " : ""), causes(s));
 		}
-		/* The row of a sidecar's service already shows the maintenance of its instances and nodes. */
-		const paused = causesOf(name, owner === undefined ? bad : null, isMaintenance);
-		const p = owner === undefined ? b - instanceCount(failing, name) : paused.length;
+	for (const checks of [...index.nodes.keys()].map(node => nodeChecks(index, node))) {
+		const s = statusOf(checks), dead = checks.some(c => c.CheckID === "serfHealth");
 
-		add("services", owner ?? name, 2, "warning", share(b - p - instanceCount(bad, owner)) + "failing", causesOf(name, failing, isUnplanned));
-		add("services", name, 2, "notice", share(p) + "in maintenance", paused);
-	}
-	for (const [name, causes] of nodes) {
-		const failed = weight(worst(causes)) === 3;
-
-		if (causes.some(isMaintenance))
-			add("nodes", name, 1, "notice", failed ? "in maintenance and unreachable" : "in maintenance", causes.filter(isMaintenance));
-		else
-			add("nodes", name, 1, "critical", failed ? "failed" : "critical", causes);
+		if (UNUSABLE.includes(s))
+			add(s, "nodes", checks[0].Node, 2, s, state(s, LABELS[s] + (dead && s !== "critical" ? " and unreachable" : "")), [causeOf(checks, s)]);
 	}
 	return rows.sort((a, b) => a.order - b.order || compare(a.name, b.name));
 }
 
-const byName = all => new Map(all.map(s => [s.Name, s]));
+export function checkOutput(c) {
+	const status = checkStatus(c);
+
+	return c.Output ? el("pre", {}, c.Output) : status === "maintenance" ? el("p", {}, c.Notes) :
+		el("p", { class: "dim" }, status === "waiting" ? "This check has not reported a result yet." : "No output.");
+}
 
 export const CHECKS = [
 	{ name: "Check", cell: c => c.Name },
-	{ name: "Status", cell: c => state(c.Status) },
+	{ name: "Status", cell: c => badge(checkStatus(c)) },
 	{ name: "Node", cell: c => el("a", { href: hash("nodes", c.Node) }, c.Node) },
 	{ name: "Service", cell: c => c.ServiceName ?
 		[el("a", { href: hash("services", c.ServiceName) }, c.ServiceName),
 			c.ServiceID === c.ServiceName ? "" : el("p", { class: "dim" }, c.ServiceID)] : "" },
-	{ name: "Output", wide: true, cell: c => el("pre", {}, c.Output || "No output yet.") },
+	{ name: "Output", wide: true, cell: checkOutput },
 	{ name: "Since", cell: c => showSince(c.more) },
 ];
 export const checkKey = c => c.Node + "/" + c.CheckID;
 
 /* "2 services and 1 node are failing" */
 function headline(rows) {
-	const some = ["service", "node"].map(w => [rows.filter(p => p.view === w + "s").length, w]).filter(n => n[0] > 0);
+	const names = (view, wanted) => new Set(rows.filter(p => p.view === view && wanted(p)).map(p => p.name)).size;
+	const [services, nodes] = ["services", "nodes"].map(view => names(view, p => p.status === "critical"));
+	const down = names("services", () => true) - services;
+	const failing = [services > 0 && count(services, "service"), nodes > 0 && count(nodes, "node")].filter(Boolean).join(" and ");
 
-	if (some.length === 0)
-		return here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing";
-	return some.map(n => count(...n)).join(" and ") + (rows.length === 1 ? " is failing" : " are failing");
+	return [failing && failing + (services + nodes === 1 ? " is failing" : " are failing"),
+		down > 0 && count(down, "service has", "services have") + " no healthy instances"].filter(Boolean).join(", and ") ||
+		(here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing");
 }
 
 /* Says what is new to those who do not see it.  was, is: the rows by name. */
@@ -144,74 +126,77 @@ function announce(was, is, say) {
 			say(p.name + " has recovered");
 }
 
-/* The first two arguments are as for problems().  sums is null if all has every service. */
-function totals(critical, { bad, failing, all }, sums, leader) {
-	const owners = ownersOf(bad, all);
-	const instances = (services, of = s => s.InstanceCount) => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : of(s)), 0);
+/* sums is null if `services` has every service. */
+function totals(services, sums, leader) {
+	const sum = fn => services.reduce((n, s) => n + fn(s.health.instances), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
-	const paused = new Set(critical.filter(isMaintenance).map(c => c.Node.toLowerCase()));
-	/* bad and failing arrive separately, so their difference alone can be a new failure. */
-	const hasMaintenance = s => (s.Nodes ?? []).some(n => paused.has(n.toLowerCase()));
-	/* Maintenance counts as failing if it leaves no healthy instance. */
-	const planned = instances(bad, s => !hasMaintenance(s) || s.InstanceCount >= all.get(s.Name)?.InstanceCount ? 0 :
-		Math.max(0, s.InstanceCount - instanceCount(failing, s.Name)));
+	const [failing, waiting, planned] = UNUSABLE.map(status => sum(t => t.by[status].length));
 
-	return [tile("Services", sums?.rows ?? all.size - owners.size, "#/services"),
-		tile("Healthy instances", Math.max(0, (sums?.instances ?? instances(all)) - instances(bad)), "#/services"),
-		tile("Failing instances", instances(bad) - planned, "#/checks?status=critical", instances(bad) > planned),
-		planned > 0 ? tile("In maintenance", planned, "#/checks?status=critical&filter=maintenance") : null,
+	return [tile("Services", sums?.rows ?? services.length, "#/services"),
+		tile("Healthy instances", Math.max(0, (sums?.instances ?? sum(t => t.total)) - failing - waiting - planned), "#/services"),
+		tile("Failing instances", failing, "#/services?health=critical", failing > 0),
+		planned > 0 ? tile("In maintenance", planned, "#/checks?status=maintenance") : null,
+		waiting > 0 ? tile("Waiting", waiting, "#/checks?status=waiting") : null,
 		tile("Leader", leader || "None", "#/servers", !leader)];
+}
+
+/* Returns a section with a table of problems(), and a function that selects and shows its rows. */
+function problemSection(v, status, title, caption) {
+	const rows = list([
+		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
+		{ name: "Status", cell: p => p.element },
+		{ name: "Reason", wide: true, cell: p => [p.why.slice(0, REASONS_SHOWN).map(text => el("div", {}, text)),
+			p.why.length > REASONS_SHOWN ? el("div", { class: "dim" }, "and " + (p.why.length - REASONS_SHOWN) + " more") : null] },
+		{ name: "Since", cell: p => showSince(p.since) },
+	], p => [p.view, p.name, p.text].join("/"), v.signal);
+	const element = el("section", { id: status, hidden: true }, el("h2", {}, title), rows.element);
+
+	return { element, set(all) {
+		const some = all.filter(p => p.section === status);
+
+		element.hidden = some.length === 0;
+		rows.set(caption, some);
+	} };
 }
 
 export async function now(v) {
 	const top = heading({ title: "Overview" }), title = top.querySelector("h1"), placeholder = loading();
 	const wrong = el("div", {}), tiles = el("div", { class: "totals" }), findings = el("section", {});
-	const broken = el("section", { hidden: true }), behind = el("section", { hidden: true });
-	const past = el("section", { hidden: true }), busy = el("section", { hidden: true });
-	const paused = el("section", { hidden: true });
-	const problemList = () => list([
-		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
-		{ name: "Status", cell: p => state(p.status, p.text) },
-		{ name: "Reason", wide: true, cell: p => p.why },
-		{ name: "Since", cell: p => showSince(p.since) },
-	], p => p.view + "/" + p.name, v.signal);
-	const failing = problemList(), planned = problemList(), outputs = list(CHECKS, checkKey, v.signal, since);
-	const counts = { bad: null, failing: null, all: null };
-	let critical = null, warning = [], catalog = null, before = null, leader;
+	const behind = el("section", { hidden: true }), past = el("section", { hidden: true }), busy = el("section", { hidden: true });
+	const sections = [problemSection(v, "critical", "Failing or unavailable", "Most severe first"),
+		problemSection(v, "maintenance", "In maintenance", "DNS and health queries leave these out"),
+		problemSection(v, "waiting", "Waiting for their first check", "These are not healthy until the check passes")];
+	const outputs = list(CHECKS, checkKey, v.signal, since);
+	let index = null, bad = [], catalog = null, before = null, leader;
 	let listed = new Map(), serverNames = new Map();	/* by a check's key, and by address */
 
 	behind.append(el("h2", {}, "Other checks that do not pass"), outputs.element);
-	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
-	paused.append(el("h2", {}, "In maintenance"), planned.element);
-	v.main.append(top, wrong, placeholder, tiles, findings, broken, paused, behind, busy, past);
+	v.main.append(top, wrong, placeholder, tiles, ...sections.map(s => s.element), findings, behind, busy, past);
 
 	function draw() {
 		const led = leader !== "";
 
-		if (!Object.values(counts).includes(null) && leader !== undefined)
-			put(tiles, totals(critical ?? [], counts, catalog, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
-		if (critical === null) {
+		if (index === null || catalog === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";
 			return;
 		}
-		const found = problems(critical, counts), rows = found.filter(p => p.status !== "notice");
-		const names = new Map(rows.map(p => [p.view + "/" + p.name, p])), causes = new Set(rows.map(p => p.cause));
-		const others = critical.filter(c => !causes.has(c) && !isMaintenance(c) && !repeatsMaintenance(c));
-		const checks = [...others, ...warning], text = led ? headline(rows) : "The cluster has no leader";
+		const services = affected(index, catalog.rows), found = problems(index, services), rows = found.filter(p => p.section === "critical");
+		const names = new Map(rows.map(p => [p.view + "/" + p.name, p])), causes = new Set(found.flatMap(p => p.causes));
+		const others = bad.filter(c => !causes.has(c) && !repeats(c) && checkStatus(c) !== "maintenance");
+		const text = led ? headline(rows) : "The cluster has no leader";
 
+		if (leader !== undefined)
+			put(tiles, totals(services, catalog.sums, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
 		placeholder.remove();
 		title.textContent = text;
 		v.title(text);
 		announce(before || names, names, v.say);
 		before = names;
-		broken.hidden = rows.length === 0;
-		failing.set("Most severe first", rows);
-		paused.hidden = found.length === rows.length;
-		planned.set("DNS and health queries leave these out", found.filter(p => p.status === "notice"));
-		behind.hidden = checks.length === 0;
-		outputs.set(others.length + " critical, " + warning.length + " warning", checks);
-		listed = new Map([...critical, ...warning].map(c => [checkKey(c), c.Status]));
+		sections.forEach(s => s.set(found));
+		behind.hidden = others.length === 0;
+		outputs.set(count(others.length, "check"), others);
+		listed = new Map(bad.map(c => [checkKey(c), c.Status]));
 		drawFindings();
 		drawPast();
 	}
@@ -221,21 +206,18 @@ export async function now(v) {
 	if (v.signal.aborted)
 		return;
 	/* Any server may answer, also when none leads. */
-	const any = { ...v, params: { stale: "" } }, sums = { ...any, every: POLL_MS };
-	const where = path("internal", "ui", "services");
+	const any = { ...v, params: { stale: "" } };
 	const drawFindings = showConditions(v, findings, (Node, CheckID) => listed.has(checkKey({ Node, CheckID })));
 	const drawPast = hour(v, past, draw, r => listed.get(checkKey(r)) === r.To);
 
-	follow(path("health", "state", "critical"), all => {
-		saw(all, critical !== null);
-		critical = all.sort((a, b) => weight(b) - weight(a) || compare(checkKey(a), checkKey(b)));
+	followChecks({ ...v, every: 0 }, (found, critical, warning) => {
+		saw(critical, index !== null);
+		index = found;
+		bad = [...critical, ...warning];
 		draw();
-	}, any);
-	follow(path("health", "state", "warning"), all => { warning = all; draw(); }, sums);
-	for (const [name, filter] of [["bad", CRITICAL], ["failing", FAILING]])
-		follow(where, all => { counts[name] = byName(all); draw(); }, { ...sums, params: { stale: "", filter } });
-	follow(where, (all, partial, sizes) => { counts.all = byName(all); catalog = sizes; draw(); },
-		{ ...sums, params: { stale: "", health: "critical", rows: FAILING_MAX } });
+	});
+	follow(path("internal", "ui", "services"), (rows, partial, sums) => { catalog = { rows, sums }; draw(); },
+		{ ...v, every: POLL_MS, params: { stale: "", health: "critical", rows: ALL_ROWS } });
 	followRuns(v, draw);
 	servers(v, wrong, address => { leader = address; draw(); });
 	follow(path("catalog", "service", "consul"), all => {
@@ -248,7 +230,7 @@ export async function now(v) {
 /* A quiet cluster has no such section. */
 function writers(v, at) {
 	const rows = list([
-		{ name: "Writer", wide: true, cell: w => w.ByDetail || w.By || "no token" },
+		{ name: "Writer", wide: true, cell: w => author(w.ByDetail || w.By || "no token") },
 		{ name: "Request", cell: w => w.Method },
 		{ name: "Prefix", cell: w => w.PrefixHidden ? el("span", { class: "dim" }, "hidden") :
 			w.Prefix ? el("a", { href: hash("kv", w.Prefix) }, w.Prefix) : "" },
@@ -265,9 +247,20 @@ function writers(v, at) {
 	}, { signal: v.signal, every: WRITERS_MS, aside: true });
 }
 
+/* A check that was "critical" may have been waiting, so that word is left out. */
+function change(r) {
+	const short = r.Kind === "CA" ? r.To.replace(/^(root .{11}).*/, "$1…") : r.To;
+
+	if (r.Kind === "check" && r.To !== "deregistered")
+		return [r.From && r.From !== "critical" ? r.From + " → " : "", badge(statusAfter(r))];
+	return [r.From ? r.From + " → " : "", r.Kind === "member" && r.To !== "deregistered" ? state(r.To) : el("span", { title: short !== r.To && r.To }, short)];
+}
+
 function subject(r) {
+	if (r.Kind === "token" && r.Name)
+		return ["token ", shortToken(r.Name, "", r.linked)];
 	if (r.Name)
-		return [r.Kind, " ", r.Name, r.Kind === "intention" ? " → " + r.Service : ""];
+		return [r.Kind, " ", r.Kind === "binding-rule" ? r.Name.slice(0, 8) : r.Name, r.Kind === "intention" ? " → " + r.Service : ""];
 	return [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
 		r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
 		r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""];
@@ -281,20 +274,20 @@ function hour(v, at, fn, isListed) {
 	const rows = list([
 		{ name: "Time", cell: r => time(r.Time) },
 		{ name: "Subject", cell: subject },
-		{ name: "Change", cell: r => change(r.From, r.To) },
-		{ name: "Reason", wide: true, cell: r => [r.Why, r.By ? el("p", { class: "dim" }, "by " + (r.ByDetail || r.By)) : ""] },
+		{ name: "Change", cell: change },
+		{ name: "Reason", wide: true, cell: r => [r.shown ? "" : r.Why, r.By ? el("p", { class: "dim" }, "by ", author(r.ByDetail || r.By, r.linked)) : ""] },
 	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name].join("/"), v.signal);
 
 	const clock = setInterval(draw, MINUTE_MS);
-	let all = [];
+	let all = [], linked = false;		/* the viewer may read tokens */
 
 	function draw() {
 		const seen = new Set();
 		const late = all.filter(r => Date.parse(r.Time) > Date.now() - HOUR_MS).map(r => {
-			const repeats = r.CheckID && !seen.has(checkKey(r)) && isListed(r);
+			const shown = r.CheckID && !seen.has(checkKey(r)) && isListed(r);
 
 			seen.add(checkKey(r));
-			return repeats ? { ...r, Why: "" } : r;
+			return { ...r, linked, shown };
 		});
 
 		at.hidden = late.length === 0;
@@ -302,6 +295,8 @@ function hour(v, at, fn, isListed) {
 	}
 	v.signal.addEventListener("abort", () => clearInterval(clock));
 	at.append(el("h2", {}, "Changes in the last hour"), rows.element);
+	if (here.judged)
+		authorize([["acl", "", "read"]]).then(([allowed]) => { linked = allowed; draw(); }, () => {});
 	followHistory(v, found => {
 		all = found;
 		draw();

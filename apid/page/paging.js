@@ -1,22 +1,30 @@
 /*
  * A list of which the server sends only the rows that are shown.  The server
- * searches, filters and sorts as filteredList() does.  A list that has all its
- * rows, because it is short or the server cannot select, asks for nothing more.
- * Failing rows come first, so that the first page does not hide them.
+ * searches and sorts as filteredList() does.  A list that has all its rows,
+ * because it is short or the server cannot select, asks for nothing more.
+ *
+ * The server knows only whether a row has critical or warning checks.  To filter or
+ * sort by status, the page therefore grows until it has all such rows.
  */
 import { follow } from "./api.js";
 import { el } from "./dom.js";
+import { foldSidecars } from "./sidecars.js";
+import { followChecks } from "./status.js";
 import { button, filteredList } from "./widgets.js";
 
 const FIRST_ROWS = 200;
+export const ALL_ROWS = 100000;
 const TYPING_MS = 300;
+
+/** @param {any} row @returns {boolean} */
+const hasBadChecks = row => [row, row.sidecar].some(r => r?.ChecksCritical > 0 || r?.ChecksWarning > 0);
 
 /**
  * @template Row
  * @typedef {object} Source
  * @property {string} where
  * @property {object} [params]
- * @property {(data: any) => Row[]} [rows] Turns a response into the rows.
+ * @property {(data: any[], index: import("./status.js").Index) => Row[]} rows Turns a response into the rows.
  */
 
 /**
@@ -27,15 +35,24 @@ const TYPING_MS = 300;
  * @param {Source<Row>} source
  * @returns {() => void}
  */
-export function pagedList(v, options, { where, params = {}, rows = data => data }) {
+export function pagedList(v, options, { where, params = {}, rows }) {
 	const list = filteredList(v, { ...options, order: "health", changed });
 	const more = el("p", { hidden: true }, button("Show more", () => { limit *= 2; ask(); }));
-	const wanted = () => ({ ...params, ...list.choice(), rows: limit, stale: "" });
 	let limit = FIRST_ROWS, complete = false, request = new AbortController(), timer = 0;
+	/** @type {import("./status.js").Index | null} */
+	let index = null;
+	/** @type {(() => void) | null} */
+	let draw = null;
 
+	function wanted() {
+		const { search, health, sort } = list.choice();
+
+		return { ...params, search, sort: health ? "health" : sort, rows: health === "passing" ? ALL_ROWS : limit, stale: "" };
+	}
 	function stop() {
 		clearTimeout(timer);
 		request.abort();
+		draw = null;
 	}
 	function ask() {
 		const asked = wanted();
@@ -43,14 +60,19 @@ export function pagedList(v, options, { where, params = {}, rows = data => data 
 		stop();
 		request = new AbortController();
 		follow(where, (data, partial, totals) => {
-			const found = rows(data);
+			const found = foldSidecars(data), cut = totals !== null && totals.matches > found.length;
 
 			complete = totals === null || totals.rows === found.length;
 			/* The list has outgrown the page, and was filtered in the browser so far. */
 			if (!complete && JSON.stringify(asked) !== JSON.stringify(wanted()))
 				return ask();
-			more.hidden = totals === null || totals.matches <= found.length;
-			list.set(found, partial, complete ? null : totals);
+			if (cut && asked.sort === "health" && asked.rows < ALL_ROWS && found.every(hasBadChecks)) {
+				limit *= 4;
+				return ask();
+			}
+			more.hidden = !cut || list.choice().health !== "";
+			draw = () => index && list.set(rows(found, index), partial, complete ? null : totals);
+			draw();
 		}, { ...v, signal: request.signal, params: asked });
 	}
 	function changed() {
@@ -64,6 +86,7 @@ export function pagedList(v, options, { where, params = {}, rows = data => data 
 
 	v.main.append(more);
 	v.signal.addEventListener("abort", stop);
+	followChecks(v, found => { index = found; draw?.(); });
 	ask();
 	return list.redraw;
 }

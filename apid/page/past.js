@@ -4,7 +4,8 @@
  * what it saw itself.
  */
 import { chosen, follow, here, isHome, known, path } from "./api.js";
-import { el, state, time } from "./dom.js";
+import { el, time } from "./dom.js";
+import { badge } from "./status.js";
 
 const RUNS_MS = 5000;
 const HISTORY_MS = 10000;
@@ -44,6 +45,8 @@ export function followHistory(v, fn) {
 		for (const r of all)
 			if (r.Kind === "check")
 				changed.set(id(r), r);
+			else if (r.Kind === "maintenance")
+				changed.set(id({ Node: r.Node, CheckID: r.ServiceID ? "_service_maintenance:" + r.ServiceID : "_node_maintenance" }), r);
 			else if (r.Kind === "member")
 				changed.set(id({ Node: r.Node, CheckID: "serfHealth" }), r);
 		fn(all.reverse());
@@ -63,7 +66,7 @@ export function since(check) {
 
 	if (last > 0 || saw?.exact)
 		return last > 0 ? { at: last, exact: true } : saw;
-	return row?.To === check.Status || row?.To === "failed" ? { at: Date.parse(row.Time), exact: true } : saw;
+	return row?.To === check.Status || row?.To === "failed" || row?.To === "on" ? { at: Date.parse(row.Time), exact: true } : saw;
 }
 
 export function showSince(s = null) {
@@ -86,5 +89,5 @@ export function showRun(run) {
 	return [said.length > 0 ? el("p", { class: "dim" }, said.join(" ")) : null,
 		run.Changes.length > 0 ? el("ul", { class: "changes" }, run.Changes
 			.sort((a, b) => Date.parse(b.At) - Date.parse(a.At)).slice(0, CHANGES)
-			.map(c => el("li", {}, time(c.At), " ", state(c.Status)))) : null];
+			.map(c => el("li", {}, time(c.At), " ", badge(c.Status)))) : null];
 }

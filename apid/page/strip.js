@@ -11,13 +11,13 @@ const DAY_MS = 86400000;
 const STEP_MS = 300000;		/* a strip goes on by so much at once */
 const STEPS = DAY_MS / STEP_MS;
 const STEPS_MIN = 6;		/* of a failure, to be seen */
-const HEIGHTS = { unknown: 1, passing: 2, warning: 3, critical: 4 };
+/* The bottom and the height of each bar.  Planned work hangs from the top. */
+const BARS = { unknown: [4, 1], passing: [4, 2], maintenance: [1.5, 1.5], waiting: [.6, .6], warning: [4, 3], critical: [4, 4] };
 const KINDS = ["check", "member", "node", "service", "maintenance"];
 
 /* { of: rows by what they belong to, days: what was made of them, since }; null: not known yet. */
 let past = null;
 
-const ofNode = node => "node\n" + node;
 const ofService = name => "service\n" + name;
 const ofInstance = (node, id) => node + "\n" + (id || "") + "\n";
 
@@ -26,7 +26,7 @@ function sort(rows) {
 	const of = new Map();
 
 	for (const r of rows.filter(r => KINDS.includes(r.Kind)))
-		for (const k of [ofNode(r.Node), ofInstance(r.Node, r.ServiceID), ofService(r.Service)])
+		for (const k of [ofInstance(r.Node, r.ServiceID), ofService(r.Service)])
 			if (of.has(k))
 				of.get(k).push(r);
 			else
@@ -68,8 +68,8 @@ function day(keys, own, status, count) {
 	return made;
 }
 
-/* status: the worst of its checks now.  Of the nodes of a service their own checks count. */
-export const dayOfNode = (name, status) => day([ofNode(name)], "member", status, 1);
+/* status: the present one.  Of the nodes of a service their own checks count. */
+export const dayOfNode = (name, status) => day([ofInstance(name)], "member", status, 1);
 export const dayOfInstance = (node, id, status) => day([ofInstance(node, id), ofInstance(node)], "service", status, 1);
 export const dayOfService = (name, nodes, status, count) =>
 	day([ofService(name), ...Array.from(new Set(nodes), n => ofInstance(n))], "service", status, count);
@@ -79,16 +79,16 @@ export function strip(day = null) {
 	if (day === null)
 		return null;
 	const x = t => (t - day[0].from) / STEP_MS, text = words(day);
-	const bar = (s, high) => {
-		const wide = Math.max(x(s.to) - x(s.from), high > HEIGHTS.passing ? STEPS_MIN : 0);
+	const bar = (s, [bottom, high]) => {
+		const wide = Math.max(x(s.to) - x(s.from), s.state === "passing" || s.state === "unknown" ? 0 : STEPS_MIN);
 
-		return "M" + Math.min(x(s.from), STEPS - wide) + " 4v-" + high + "h" + wide + "v" + high + "z";
+		return "M" + Math.min(x(s.from), STEPS - wide) + " " + bottom + "v-" + high + "h" + wide + "v" + high + "z";
 	};
 
 	return svg("svg", { class: "day", role: "img", "aria-label": text, viewBox: "0 0 " + STEPS + " 4",
 		preserveAspectRatio: "none" }, svg("title", {}, text),
-		Object.entries(HEIGHTS).map(([state, high]) => svg("path", { class: state,
-			d: day.filter(s => s.state === state).map(s => bar(s, high)).join("") })));
+		Object.entries(BARS).map(([state, shape]) => svg("path", { class: state,
+			d: day.filter(s => s.state === state).map(s => bar(s, shape)).join("") })));
 }
 
 /* With the words below it. */

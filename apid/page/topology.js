@@ -4,6 +4,7 @@
 import { get, hasToken, here, isHome, known, path, pause, SHARE } from "./api.js";
 import { compare, count, el, hash, put, state } from "./dom.js";
 import { isHealthy, readMesh } from "./mesh.js";
+import { statusOf } from "./status.js";
 import { button, code, notice } from "./widgets.js";
 
 const POLL_MS = 5000;
@@ -98,7 +99,7 @@ function ownBox(name, proxies, sidecars) {
 	const healthy = proxies.filter(isHealthy).length, denied = sidecars.reduce((n, s) => n + s.Denied, 0);
 
 	return el("div", { class: "self" }, el("div", { class: "card" }, el("strong", {}, name),
-		(healthy < proxies.length ? fault : remark)(healthy + " of " + count(proxies.length, "instance") + " healthy in the mesh"),
+		(healthy === 0 || proxies.some(p => statusOf(p.Checks) === "critical") ? fault : remark)(healthy + " of " + count(proxies.length, "instance") + " healthy in the mesh"),
 		denied > 0 ? remark(count(denied, "connection") + " denied") : null,
 		sidecars.map(s => [s.Problems.map(p => fault(sentence(p))), s.Notices.map(n => remark(sentence(n))),
 			s.Paths.filter(p => p.Upstream === "").map(p => observation(p))])));
@@ -160,7 +161,7 @@ export async function showTopology(v, name, section, onProxies) {
 			return show(null, () => null);
 		const mesh = await readMesh(v.signal, name, proxies);
 
-		show([mesh, proxies.map(isHealthy)], () => [el("div", { class: "topology" }, side("Callers", mesh.callers),
+		show([mesh, proxies.map(p => statusOf(p.Checks))], () => [el("div", { class: "topology" }, side("Callers", mesh.callers),
 			ownBox(name, proxies, mesh.sidecars), side("Upstreams", mesh.upstreams)), footnote(name)]);
 	}
 

@@ -5,13 +5,16 @@ import { instanceActions, nodeActions } from "./actions.js";
 import { follow, getPage, here, isHome, path } from "./api.js";
 import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
 import { commonLabels, labelList, labelsOf, ownLabels, showCommon } from "./metadata.js";
-import { CHECKS, checkKey } from "./now.js";
+import { CHECKS, checkKey, checkOutput } from "./now.js";
 import { pagedList } from "./paging.js";
 import { followRuns, runOf, showRun, since } from "./past.js";
-import { foldSidecars, isSidecarOf, withoutSidecars } from "./sidecars.js";
+import { instanceKey, showResorts } from "./resorts.js";
+import { isSidecarOf, SUFFIX, withoutSidecars } from "./sidecars.js";
+import { badge, checkStatus, indexChecks, LABELS, nodeBadges, nodeHealth, serviceBadges, serviceHealth, sidecarsOwn,
+	STATUSES, statusOf, UNUSABLE } from "./status.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
 import { showTopology } from "./topology.js";
-import { emptyState, facts, filteredList, heading, loading, notice, select } from "./widgets.js";
+import { emptyState, facts, filteredList, heading, loading, notice } from "./widgets.js";
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
@@ -19,14 +22,6 @@ const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
 const TAGS_LENGTH = 36;		/* characters that fit in a row of the services list */
 const MB = 1048576;
 const ANY_SERVER = { stale: "" };
-
-/* The worst of some checks, in Consul's order. */
-function worst(checks) {
-	for (const s of ["critical", "warning"])
-		if (checks.some(c => c.Status === s))
-			return s;
-	return "passing";
-}
 
 /* Buttons depend on which agent this is, and a new token can reveal that. */
 function onIdentified(v, fn) {
@@ -36,14 +31,6 @@ function onIdentified(v, fn) {
 /* ---- services ---- */
 
 const DAY = { name: "Last 24 hours", cell: row => strip(row.more) };
-const status = s => s.ChecksCritical > 0 ? "critical" : s.ChecksWarning > 0 ? "warning" : "passing";
-
-function summary(s) {
-	const n = s.ChecksCritical || s.ChecksWarning;
-
-	return [state(status(s), n > 0 ? n + " " + status(s) : undefined),
-		s.sidecar && status(s.sidecar) !== "passing" ? el("p", {}, state(status(s.sidecar), "sidecar " + status(s.sidecar))) : null];
-}
 
 /* The service's part in the mesh, or "". */
 const meshRole = s => s.sidecar ? "with sidecar" : s.Kind === "connect-proxy" ? "proxy" : "";
@@ -64,26 +51,26 @@ export function services(v) {
 	if (v.rest.length > 0)
 		return service(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Services" }));
-	const bad = new Map();
+	const before = new Map();
 
-	function rows(all) {
-		for (const s of all) {
-			const was = bad.get(s.Name), now = s.ChecksCritical;
+	function rows(all, index) {
+		return all.map(s => {
+			const health = serviceHealth(index, s);
 
-			if (was !== undefined && was !== now)
-				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
-			bad.set(s.Name, now);
-		}
-		return foldSidecars(all);
+			if ((before.get(s.Name) ?? health.status) !== health.status)
+				v.say(s.Name + ": " + LABELS[health.status]);
+			before.set(s.Name, health.status);
+			return { ...s, health };
+		});
 	}
 	followDays(v, pagedList(v, {
 		noun: "service", key: s => s.Name, matches: s => [s.Name, meshRole(s), ...s.Tags || []].join(" "),
-		more: s => dayOfService(s.Name, s.Nodes, status(s), s.InstanceCount),
-		health: s => worst([s, s.sidecar ?? s].map(x => ({ Status: status(x) }))), instances: s => s.InstanceCount,
+		more: s => dayOfService(s.Name, s.Nodes, s.health.instances.status, s.InstanceCount),
+		health: s => s.health, instances: s => s.InstanceCount,
 		none: "No services are registered.",
 		columns: [
 			{ name: "Service", cell: s => [el("a", { href: hash("services", s.Name) }, s.Name), el("p", { class: "dim" }, meshRole(s) || null)] },
-			{ name: "Health", cell: summary },
+			{ name: "Health", cell: s => serviceBadges(s.health) },
 			DAY,
 			{ name: "Instances", n: true, cell: s => s.InstanceCount },
 			{ name: "Tags", wide: true, cell: s => tagLine(s.Tags ?? []) },
@@ -91,16 +78,17 @@ export function services(v) {
 	}, { where: path("internal", "ui", "services"), rows }));
 }
 
-function checkList(checks) {
+function checkList(checks, withOwner = false) {
 	return checks.map(c => {
 		const run = runOf(c);
 		const runner = /\(checked by [^()]+\)$/.exec(c.Output || "");
 
 		return el("details", { open: c.Status !== "passing" },
 			el("summary", { onclick: e => { e.currentTarget.parentElement.dataset.touched = "1"; } },
-				state(c.Status), " " + c.Name, runner && el("span", { class: "dim" }, " " + runner[0])),
-			c.Notes ? el("p", {}, c.Notes) : null,
-			el("pre", {}, c.Output || "No output yet."),
+				badge(checkStatus(c)), " " + c.Name, withOwner && c.ServiceID ? " of " + c.ServiceID : null,
+				runner && el("span", { class: "dim" }, " " + runner[0])),
+			c.Notes && checkStatus(c) !== "maintenance" ? el("p", {}, c.Notes) : null,
+			checkOutput(c),
 			run === null ? null : showRun(run));
 	});
 }
@@ -115,45 +103,56 @@ function sidecarChecks({ Service, Checks }) {
 
 function service(v, name) {
 	const day = el("p", { class: "timeline" }), owner = el("div", {}), mesh = el("section", { id: "mesh" });
-	const labels = el("div", {});
+	const labels = el("div", {}), health = el("div", { id: "health-now" }), resorts = el("div", { id: "resorts", role: "status" });
 	let proxies = new Map();	/* by node */
-	let common = commonLabels([]);
+	let common = commonLabels([]), resorted = new Set();
 	const sidecarsOf = i => (proxies.get(i.Node.Node) ?? []).filter(p => isSidecarOf(p.Service, i.Service));
 
-	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), owner, labels, day, mesh);
+	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), health, resorts, owner, labels, day, mesh);
 	const rows = filteredList(v, {
-		noun: "instance", key: i => i.Node.Node + "/" + i.Service.ID,
+		noun: "instance", key: instanceKey,
 		matches: i => [i.Service.ID, i.Node.Node, address(i), ...Object.values(labelsOf(i.Service)).flat()].join(" "),
-		health: i => worst(i.Checks),
-		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node, sidecarsOf(i),
-			ownLabels(i.Service, common)],
+		health: i => ({ status: statusOf(i.Checks) }),
+		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, statusOf(i.Checks)), here.node, sidecarsOf(i),
+			ownLabels(i.Service, common), resorted.has(instanceKey(i))],
 		none: "This service is not registered, or you do not have permission to read it.",
 		columns: [
 			{ name: "Instance", cell: i => [i.Service.ID, el("p", { class: "mono dim" }, address(i)),
 				el("p", { class: "tags" }, tags(i.more[4].tags)), labelList(i.more[4].meta)] },
 			{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
-			{ name: "Health", cell: i => [state(worst(i.Checks)), el("p", {}, strip(i.more[1]))] },
+			{ name: "Health", cell: i => [el("div", { class: "badges" }, badge(statusOf(i.Checks)), i.more[5] ? state("warning", "last resort") : null),
+				el("p", {}, strip(i.more[1]))] },
 			{ name: "Checks", wide: true, cell: i => [checkList(i.Checks), i.more[3].map(sidecarChecks)] },
 			{ name: "", cell: i => el("div", { class: "stack" }, instanceActions(i.Node.Node, i.Service, i.Checks)) },
 		],
 	});
 	let all = [];
 
-	function drawDay() {
-		put(day, all.length === 0 ? [] : stripAndWords(dayOfService(name, all.map(i => i.Node.Node),
-			worst(all.flatMap(i => i.Checks)), all.length)));
+	function drawHealth() {
+		const sidecars = [...proxies.values()].flat().filter(p => p.Service.Service === name + SUFFIX);
+		const row = (Name, instances) => ({ Name, Nodes: instances.map(i => i.Node.Node) });
+		const own = row(name, all), checks = [...all, ...sidecars].flatMap(i => i.Checks);
+		/* A route finds a service in any letter case, and instances repeat the checks of their node. */
+		const index = indexChecks([...new Map(checks.map(c =>
+			[checkKey(c), c.ServiceID === "" || c.ServiceName === name + SUFFIX ? c : { ...c, ServiceName: name }])).values()]);
+		const now = serviceHealth(index, { ...own, sidecar: row(name + SUFFIX, sidecars) });
+
+		put(health, all.length === 0 ? [] : serviceBadges(now));
+		put(day, all.length === 0 ? [] : stripAndWords(dayOfService(name, own.Nodes, now.instances.status, all.length)));
 	}
 	function drawLabels() {
 		put(labels, all.length === 0 ? [] : showCommon(name, common));
 	}
 	onIdentified(v, () => { rows.redraw(); drawLabels(); });
 	followRuns(v, rows.redraw);
-	followDays(v, () => { rows.redraw(); drawDay(); });
+	followDays(v, () => { rows.redraw(); drawHealth(); });
+	showResorts(v, name, resorts, () => all, keys => { resorted = keys; rows.redraw(); });
 	showTopology(v, name, mesh, found => {
 		proxies = new Map();
 		for (const p of found)
 			proxies.set(p.Node.Node, [...proxies.get(p.Node.Node) ?? [], p]);
 		rows.redraw();
+		drawHealth();
 	});
 	return follow(path("health", "service", name), now => {
 		const served = [...new Set(now.map(i => i.Service.Proxy?.DestinationServiceName).filter(Boolean))];
@@ -163,7 +162,7 @@ function service(v, name) {
 		drawLabels();
 		put(owner, served.map(s => notice("info", "This is a proxy of ", el("a", { href: hash("services", s) }, s), ".")));
 		rows.set(all);
-		drawDay();
+		drawHealth();
 	}, { ...v, params: ANY_SERVER });
 }
 
@@ -181,22 +180,24 @@ export function nodes(v) {
 		return node(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Nodes" }));
 	followDays(v, pagedList(v, {
-		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)),
-		health: status, instances: n => n.Services.length,
+		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, n.health.status),
+		health: n => n.health, instances: n => n.Services.length,
 		none: "No nodes are registered.",
 		columns: [
 			{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
-			{ name: "Health", cell: n => state(status(n)) },
+			{ name: "Health", cell: n => nodeBadges(n.health) },
 			DAY,
 			{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
 			{ name: "Services", wide: true, cell: n => tags(withoutSidecars(n.Services)) },
 		],
-	}, { where: path("internal", "ui", "nodes"), params: { summary: "" } }));
+	}, { where: path("internal", "ui", "nodes"), params: { summary: "" },
+		rows: (all, index) => all.map(n => ({ ...n, health: nodeHealth(index, n.Node) })) }));
 }
 
 function node(v, name) {
 	const at = el("div", {}, loading()), day = el("p", { class: "timeline" }), checks = el("div", { class: "card" });
 	const top = heading({ title: name, parents: [["Nodes", "#/nodes"]] });
+	const healthOf = n => nodeHealth(indexChecks(n.Checks), n.Node);
 	let last = null;
 
 	v.main.append(top, at);
@@ -206,32 +207,35 @@ function node(v, name) {
 			return;
 		const own = here.node === "" || (isHome() && last.Node === here.node);
 
-		put(checks, checkList(last.Checks), own ? [] : el("p", { class: "dim" }, "To see when these checks ran and " +
+		put(checks, checkList(last.Checks, true), own ? [] : el("p", { class: "dim" }, "To see when these checks ran and " +
 			"how long they took, open the web UI of " + last.Node + " or run \"discoctl checks\" on that node."));
 	}
 	function drawDay() {
-		put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, worst(last.Checks))));
+		put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, healthOf(last).status)));
 	}
 	function draw(n) {
 		const meta = Object.entries(n?.Meta || {}).filter(m => m[1] !== "");
 		const proxies = (n?.Services ?? []).filter(s => s.Kind === "connect-proxy");
 		const own = n?.Services.filter(s => !proxies.includes(s) || !n.Services.some(o => isSidecarOf(s, o)));
+		const checksOf = s => n.Checks.filter(c => c.ServiceID === "" || c.ServiceID === s.ID);
 
 		last = n;
 		drawDay();
 		drawChecks();
 		put(top.querySelector(".buttons"), n === null ? [] : nodeActions(n.Node, n.Checks));
 		put(at, n === null ? emptyState("Node not found", "No node with this name is registered, or you do not have permission to read it.") : [
-			facts([["Health", state(worst(n.Checks))], ["Address", el("span", { class: "mono" }, n.Address)],
+			facts([["Health", nodeBadges(healthOf(n))], ["Address", el("span", { class: "mono" }, n.Address)],
 				["Metadata", tags(meta.map(m => m.join("=")))]]),
 			day, el("h2", {}, "Services"),
 			n.Services.length === 0 ? el("p", { class: "dim" }, "This node has no services.") : table(count(own.length, "service"), [
 				{ name: "Service", cell: s => el("a", { href: hash("services", s.Service) }, s.Service) },
 				{ name: "ID", cell: s => [s.ID, proxies.filter(p => isSidecarOf(p, s)).map(p => el("p", { class: "dim" },
 					el("a", { href: hash("services", p.Service) }, "Sidecar"), " on port " + p.Port))] },
+				{ name: "Health", cell: s => el("div", { class: "badges" }, badge(statusOf(checksOf(s))), proxies.filter(p => isSidecarOf(p, s))
+					.map(p => statusOf(sidecarsOwn(checksOf(p)))).map(status => status === "passing" ? null : badge(status, "sidecar "))) },
 				{ name: "Port", n: true, cell: s => s.Port || "" },
 				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
-				{ name: "", cell: s => instanceActions(n.Node, s, n.Checks) },
+				{ name: "", cell: s => el("div", { class: "stack" }, instanceActions(n.Node, s, n.Checks)) },
 			], own),
 			el("h2", {}, "Checks"), n.Checks.length === 0 ? el("p", { class: "dim" }, "This node has no health checks.") : checks]);
 	}
@@ -245,7 +249,8 @@ function node(v, name) {
 
 export async function checks(v) {
 	const chosen = v.params.get("status");
-	const choice = select("status", ["any", "critical", "warning", "passing"], chosen || "any");
+	const choice = el("select", { id: "status" }, [["any", "any"], ...Object.entries(LABELS)].map(([value, text]) =>
+		el("option", { value, selected: value === chosen }, text)));
 
 	choice.addEventListener("change", () => v.go("status", choice.value));
 	v.main.append(heading({ title: "Checks" }));
@@ -254,7 +259,7 @@ export async function checks(v) {
 		matches: c => [c.Name, c.Node, c.ServiceName, c.Output].join(" "),
 		none: "No health checks have this status.",
 	});
-	const order = { critical: 0, warning: 1, passing: 2 };
+	const order = c => STATUSES.indexOf(checkStatus(c));
 	const [sums, totals] = chosen ? [[]] : await getPage(path("internal", "ui", "nodes"),
 		{ signal: v.signal, params: { ...ANY_SERVER, summary: "", rows: 0 } }).catch(() => [[]]);
 	const total = totals?.checks ?? sums.reduce((n, s) => n + s.ChecksPassing + s.ChecksWarning + s.ChecksCritical, 0);
@@ -264,11 +269,12 @@ export async function checks(v) {
 	if (total > CHECKS_MANY) {
 		choice.value = "critical";
 		v.main.querySelector(".heading").after(notice("info",
-			"There are " + count(total, "check") + ". Select a status to load others than the critical ones."));
+			"There are " + count(total, "check") + ". Select a status to load others than the failing ones."));
 	}
 	followRuns(v, rows.redraw);
-	await follow(path("health", "state", total > CHECKS_MANY ? "critical" : chosen || "any"),
-		(all, partial) => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node)), partial),
+	await follow(path("health", "state", UNUSABLE.includes(choice.value) ? "critical" : choice.value),
+		(all, partial) => rows.set(all.filter(c => choice.value === "any" || checkStatus(c) === choice.value)
+			.sort((a, b) => order(a) - order(b) || compare(a.Node, b.Node)), partial),
 		{ ...v, params: ANY_SERVER });
 }
 

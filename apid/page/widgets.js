@@ -5,6 +5,7 @@
 import { hasToken } from "./api.js";
 import { count, el, put } from "./dom.js";
 import { list } from "./list.js";
+import { LABELS, STATUSES } from "./status.js";
 
 /**
  * What page.js passes to a view.  It also serves as the options of follow().
@@ -154,7 +155,7 @@ export function select(id, choices, selected) {
  * @property {Content} none The advice for an empty list.
  * @property {(row: Row) => any} [more] See list().
  * @property {Content} [tools] More controls beside the filter.
- * @property {(row: Row) => string} [health] Adds a filter by health, and sorting.
+ * @property {(row: Row) => { status: string, rank?: number }} [health] Adds a filter by status, and sorting.
  * @property {(row: Row) => number} [instances] Adds sorting by this number.
  * @property {string} [order] The order until the user chooses one.  The default is by name.
  * @property {() => void} [changed] Runs when the user has changed the Choice.
@@ -165,7 +166,6 @@ export function select(id, choices, selected) {
  * @typedef {{ search: string, health: string, sort: string }} Choice
  */
 
-const HEALTHS = ["critical", "warning", "passing"];
 const ORDERS = [["name", "name"], ["-name", "name, reversed"], ["health", "worst health"],
 	["-instances", "most instances"], ["instances", "fewest instances"]];
 
@@ -176,10 +176,10 @@ const ORDERS = [["name", "name"], ["-name", "name, reversed"], ["health", "worst
  */
 function arrange(all, { search, health, sort }, o) {
 	const want = search.toLowerCase(), sign = sort.startsWith("-") ? -1 : 1;
-	/** @param {Row} r */
-	const key = r => sort === "health" ? HEALTHS.indexOf(o.health?.(r) ?? "") : o.instances?.(r) ?? 0;
-	const some = all.filter(r => (health === "" || o.health?.(r) === health) &&
+	const some = all.filter(r => (health === "" || o.health?.(r).status === health) &&
 		(want === "" || o.matches(r).toLowerCase().includes(want)));
+	/** @param {Row} r */
+	const key = r => sort === "health" ? o.health?.(r).rank ?? STATUSES.indexOf(o.health?.(r).status ?? "") : o.instances?.(r) ?? 0;
 
 	return sort === "" ? some : sort === "-name" ? some.reverse() : some.sort((a, b) => sign * (key(a) - key(b)));
 }
@@ -213,7 +213,7 @@ const menu = (v, name, choices, initial) => el("select", { id: name }, choices.m
 export function filteredList(v, o) {
 	const plural = o.plural ?? o.noun + "s";
 	const filter = input("filter", { type: "search", placeholder: "Search " + plural, value: v.params.get("filter") });
-	const health = menu(v, "health", [["", "any"], ...o.health ? HEALTHS.map(h => [h, h]) : []]);
+	const health = menu(v, "health", [["", "any"], ...o.health ? Object.entries(LABELS) : []]);
 	const sort = menu(v, "sort", ORDERS.filter(([value]) => value === "name" || (value.endsWith("instances") ? o.instances : o.health)), o.order);
 	const choice = () => ({ search: filter.value.trim(), health: health.value, sort: sort.value === "name" ? "" : sort.value });
 	const rows = list(o.columns, o.key, v.signal, o.more);
@@ -226,14 +226,14 @@ export function filteredList(v, o) {
 
 	/** @param {Choice} c */
 	function noMatches(c) {
-		return emptyState("No matches", "No ", o.noun, c.health && " is " + c.health, c.health && c.search && " and",
+		return emptyState("No matches", "No ", o.noun, c.health && " is " + LABELS[c.health], c.health && c.search && " and",
 			c.search && [" contains ", code(c.search)], ". ", partial ? whyPartial(plural) : "");
 	}
 	function draw() {
 		if (all === null)
 			return;
 		const c = choice(), some = arrange(all, c, o);
-		const size = totals?.rows ?? all.length, matches = totals?.matches ?? some.length;
+		const size = totals?.rows ?? all.length, matches = c.health ? some.length : totals?.matches ?? some.length;
 
 		put(placeholder, some.length > 0 ? [] : size > 0 ? noMatches(c) :
 			partial ? noneVisible(plural) : emptyState("No " + plural, o.none));

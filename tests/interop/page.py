@@ -38,7 +38,7 @@ def views():
 # check of one instance.  Then the spans that follow: what, and since how many
 # hours; and what else is known.
 OTHER, NODE = {"CheckID": "other"}, {"Kind": "member", "ServiceID": "", "CheckID": ""}
-INSTANCE = {"Kind": "service", "CheckID": ""}
+INSTANCE, PLANNED = {"Kind": "service", "CheckID": ""}, {"Kind": "maintenance", "CheckID": ""}
 DAYS = (
     ("nothing happened", [], "passing 24", {}),
     ("what is older than all rows is unknown", [], "unknown 24, passing 5", {"since": 5}),
@@ -58,6 +58,13 @@ DAYS = (
      "passing 24, critical 9, unknown 8, passing 6, critical 3, passing 2", {}),
     ("older rows of one that flaps are gone", [(20 - i, *(("passing", "critical"), ("critical", "passing"))[i % 2]) for i in range(16)],
      "unknown 24, " + ", ".join("%s %d" % (("critical", "passing")[i % 2], 20 - i) for i in range(16)), {}),
+    ("maintenance covers the failure of its instance", [(9, "off", "on", PLANNED), (8, "passing", "critical"), (7, "on", "off", PLANNED),
+                                                        (6, "critical", "passing")], "passing 24, maintenance 9, critical 7, passing 6", {}),
+    ("but not that of another one", [(9, "off", "on", PLANNED), (8, "passing", "critical", {"ServiceID": "b"}),
+                                     (7, "critical", "passing", {"ServiceID": "b"})],
+     "passing 24, maintenance 9, critical 8, maintenance 7", {"status": "maintenance"}),
+    ("a new check waits", [(9, "", "critical"), (8.9375, "critical", "passing")], "passing 24, waiting 9, passing 8.9375", {}),
+    ("but not for hours", [(9, "", "critical"), (7, "critical", "passing")], "passing 24, critical 9, passing 7", {}),
     ("a node came and failed", [(12, "", "alive", NODE), (4, "alive", "failed", NODE), (3, "failed", "alive", NODE)],
      "unknown 24, passing 12, critical 4, passing 3", {"own": "member"}),
 )
@@ -133,11 +140,11 @@ def maintenance():
     b.go("/ui/")
     b.reload()
     shows("nothing fails yet", "Failing instances\n0")
-    # The page gets no more responses to its request for what is not in maintenance.
+    # The page gets no more responses to its request for the totals.
     b.js("""const original = fetch;
-        window.fetch = (url, options) => String(url).includes("_maintenance") ? new Promise(() => {}) : original(url, options);""")
+        window.fetch = (url, options) => String(url).includes("ui/services") ? new Promise(() => {}) : original(url, options);""")
     register("m3", "http")
-    shows("a late response does not make a failure look like maintenance", "Failing instances\n1")
+    shows("late totals do not hide a failure", "Failing instances\n1")
     register("m3", "http", status="passing")
     b.reload()
     register("m1", "_service_maintenance:shop")
@@ -150,7 +157,7 @@ def maintenance():
     shows("it hides no failure", "1 service is failing", "1 of 4 failing", "2 of 4 in maintenance", "Failing instances\n1")
     register("m3", "_service_maintenance:shop")
     register("m4", "_service_maintenance:shop")
-    shows("maintenance of every instance is a failure", "1 service is failing", "no healthy instances", "Failing instances\n4")
+    shows("maintenance of every instance stays prominent", "1 service has no healthy instances", "Failing instances\n0", "In maintenance\n4")
     for node in nodes:
         agent("PUT", "/v1/catalog/deregister", {"Node": node})
 
@@ -204,10 +211,11 @@ def live(pid):
     within("and the service's day in words", lambda: "failing since" in b.text() and "unknown until" in b.text())
     told.told("refused" not in b.js("return document.querySelector('.timeline').lastChild.data"), "without the output")
     within("the service has its DNS name", lambda: "web.service.consul" in b.text())
-    for view in "services", "nodes":
-        b.go("/ui/#/" + view)
-        within("as the strip among %s" % view, lambda: b.js(
-            "return [...document.querySelectorAll('svg.day')].some(s => /^failing since .*refused/.test(s.ariaLabel))"))
+    b.go("/ui/#/services")
+    within("as the strip among services", lambda: b.js(
+        "return [...document.querySelectorAll('svg.day')].some(s => /^failing since .*refused/.test(s.ariaLabel))"))
+    b.go("/ui/#/nodes")
+    within("its node counts it", lambda: "1 instance failing" in b.text())
     agent("PUT", "/v1/catalog/register", {"Node": "evil", "Address": "192.0.2.1", "Service": {
         "Service": "evil" + ATTACK, "Tags": [ATTACK]}, "Check": {
         "Name": ATTACK, "CheckID": "x", "ServiceID": "evil" + ATTACK, "Status": "critical", "Output": ATTACK}})
@@ -318,7 +326,7 @@ def paged():
     choose("filter", "")
     within("without them the first page returns", lambda: "The first 200" in b.text())
     b.js("[...document.querySelectorAll('main button')].find(e => e.innerText === 'Show more').click()")
-    within("a button loads the rest", lambda: "302 services" in b.text() and "first" not in b.text() and "Show more" not in b.text())
+    within("a button loads the rest", lambda: "302 services" in b.text() and "The first" not in b.text() and "Show more" not in b.text())
     asked = b.js("return performance.getEntriesByType('resource').map(e => e.name).filter(n => n.includes('ui/services'))")
     told.told(asked and all("rows=" in url and "stale" in url for url in asked), "any server may send each page", asked)
     b.go("/ui/#/now")

@@ -571,7 +571,7 @@ def folded_sidecars():
     go("now")
     shows("a failing sidecar is reported under its service", "no healthy sidecars")
     go("services")
-    shows("and in its row", "sidecar critical", "odd-name")
+    shows("and in its row", "1 of 1 sidecars failing", "odd-name")
     audit(b, "the services with sidecars")
     api("PUT", "agent/check/pass/service:shop-sidecar-proxy")
     go("services/odd-name")

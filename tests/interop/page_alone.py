@@ -35,12 +35,12 @@ try:
     within("with a server all pass", lambda: line() == "" and all(has("node%d" % n, "passing") for n in (1, 2, 3)))
 
     within("without one a line says so, and since when", lambda: "has had no leader since " in line() and "node1" in line())
-    within("a server that died has failed", lambda: has("node1", "critical") and has("node3", "passing"))
-    within("and so has a client", lambda: has("node3", "critical") and has("node2", "passing"))
+    within("a server that died has failed", lambda: has("node1", "failing") and has("node3", "passing"))
+    within("and so has a client", lambda: has("node3", "failing") and has("node2", "passing"))
     b.go("/ui/#/now")
     within("the first view sums it up", lambda: "1 service and 2 nodes are failing" in b.text() and has("web", "1 of 2 failing"))
     b.go("/ui/#/services")
-    within("its service has an instance that fails", lambda: has("web", "critical") and has("own", "passing"))
+    within("its service has an instance that fails", lambda: has("web", "failing") and has("own", "passing"))
 
     within("with the server back there is no line", lambda: line() == "")
     within("and all pass again", lambda: has("web", "passing") and has("consul", "passing"))
