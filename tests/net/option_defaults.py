@@ -53,16 +53,17 @@ def run(words, environment):
 
 def expect(field, value, *words, **environment):
     errors = run(words, environment)
+    variables = " ".join(environment) or "no variable"
     told(seen.get(field, "no request") == value,
-         f"{FLAVOR}: {field} is {value} for {' '.join(words)} with {' '.join(environment) or 'no variable'}",
-         (seen, errors))
+         f"{FLAVOR}: {field} is {value} for {' '.join(words)} with {variables}", (seen, errors))
     return errors
 
 
 def addresses():
     expect("port", 8502, "-http-addr=127.0.0.1:8502", CONSUL_HTTP_ADDR="127.0.0.1:8501")
     expect("port", 8501, "-http-addr=", CONSUL_HTTP_ADDR="127.0.0.1:8501")
-    expect("port", 8501, "-http-addr=127.0.0.1:8502", "-http-addr", "", CONSUL_HTTP_ADDR="127.0.0.1:8501")
+    expect("port", 8501, "-http-addr=127.0.0.1:8502", "-http-addr", "",
+           CONSUL_HTTP_ADDR="127.0.0.1:8501")
     expect("port", 8500, "-http-addr=")
     expect("port", 8500, "-http-addr=", CONSUL_HTTP_ADDR="")
     expect("namespace", "variable", "-stale", CONSUL_NAMESPACE="variable")
@@ -104,19 +105,22 @@ def proxies():
                                    ("-sidecar-for=", "CONNECT_SIDECAR_FOR", "/v1/agent/services")):
         for command, used in ("proxy", True), ("envoy -bootstrap", False):
             paths.clear()
-            with subprocess.Popen([PROGRAM, "connect", *command.split(), option], env={variable: "web"},
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as child:
+            with subprocess.Popen([PROGRAM, "connect", *command.split(), option],
+                                  env={variable: "web"}, stdout=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL) as child:
                 deadline = time.monotonic() + DEADLINE_S
                 while path not in paths and child.poll() is None and time.monotonic() < deadline:
                     time.sleep(0.05)
                 child.kill()
+            verb = "uses" if used else "ignores"
             told((path in paths) == used,
-                 f"{FLAVOR}: connect {command} {option} {'uses' if used else 'ignores'} {variable}", paths)
+                 f"{FLAVOR}: connect {command} {option} {verb} {variable}", paths)
 
 
 pathlib.Path("ca").mkdir(exist_ok=True)
-subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=agent.test "
-               "-addext subjectAltName=DNS:agent.test -keyout key.pem -out ca/cert.pem".split(),
+subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
+               "-subj /CN=agent.test -addext subjectAltName=DNS:agent.test "
+               "-keyout key.pem -out ca/cert.pem".split(),
                check=True, capture_output=True)
 tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile="ca/cert.pem")
 tls.load_cert_chain("ca/cert.pem", "key.pem")
