@@ -6,7 +6,8 @@
  * tables change or the token expires; on an agent for the configured times.
  *
  * Anyone can invent secrets, so those that never were tokens are evicted from a
- * queue of their own.  They displace neither a token nor its revocation.
+ * queue of their own.  They displace neither a token nor its revocation.  A
+ * scheduler deletes tokens all the time, so revocations have a third queue.
  */
 #include <openssl/crypto.h>
 #include <stdlib.h>
@@ -22,10 +23,12 @@
 #include "common/types/errors.h"
 
 #define PEEK_ASKS_MAX	32	/* pending lookups for rights_peek() */
-#define UNKNOWN_MAX	4096
+#define DENIED_MAX	4096	/* revoked tokens, and as many unknown secrets */
+#define DENIED_IDLE_MS	(72 * 3600000)
+#define SWEEP_MS	60000
 #define VALID_MIN	4096	/* tokens that are kept whatever their size or age */
 #define MEMORY_MAX	(256u << 20)
-#define IDLE_MS		3600000	/* after which a token has probably been deleted */
+#define IDLE_MS		3600000	/* after which the others are evicted */
 #define ASKS_MAX	1024	/* under way, for rights_too_busy() */
 #define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
 #define DOWN_RETRY_MS	1000	/* after no server could say */
@@ -74,6 +77,7 @@ rights_new(struct ev *ev, const struct rights_ops *ops, struct tokens *tokens)
 	r->manager = acl_new_manager("");
 	RB_INIT(&r->found);
 	TAILQ_INIT(&r->valid.by_use);
+	TAILQ_INIT(&r->revoked.by_use);
 	TAILQ_INIT(&r->unknown.by_use);
 	r->shared = acl_cache_new();
 	return r;
@@ -234,46 +238,41 @@ should_evict(const struct found *f)
 {
 	const struct rights	*r = f->rights;
 	size_t			 n = f->queue->n;
+	uint64_t		 idle_ms = ev_now(r->ev) - f->used_ms;
 
-	if (f->queue == &r->unknown)
-		return n > UNKNOWN_MAX;
-	return n > VALID_MIN && (ev_now(r->ev) - f->used_ms > IDLE_MS ||
+	if (f->queue != &r->valid)
+		return n > DENIED_MAX || idle_ms > DENIED_IDLE_MS;
+	return n > VALID_MIN && (idle_ms > IDLE_MS ||
 	    n * sizeof(*f) + r->private_size + acl_cache_size(r->shared) >
 	    MEMORY_MAX);
 }
 
-/* Puts an entry first in a queue, and evicts the least recently used others. */
+static bool
+is_busy(const struct found *f)
+{
+	return f->ask != NULL || !LIST_EMPTY(&f->waits) || f->notifying;
+}
+
+/* Evicts the least recently used entries of a queue, but never this one. */
 static void
-admit(struct found *latest, struct found_queue *q)
+evict(struct found_queue *q, const struct found *latest)
 {
 	struct found	*f, *next;
 
-	set_queue(latest, q);
 	for (f = TAILQ_LAST(&q->by_use, found_list);
-	    f != latest && should_evict(f); f = next) {
+	    f != NULL && f != latest && should_evict(f); f = next) {
 		next = TAILQ_PREV(f, found_list, by_use);
-		if (f->ask == NULL && LIST_EMPTY(&f->waits) && !f->notifying)
+		if (!is_busy(f))
 			found_free(f);
 	}
 }
 
-static struct found *
-remember(struct rights *r, const char *secret)
+/* Puts an entry first in a queue, and makes room for it. */
+static void
+admit(struct found *latest, struct found_queue *q)
 {
-	struct found	key, *f;
-
-	digest_of(r, secret, key.digest);
-	if ((f = RB_FIND(found_tree, &r->found, &key)) != NULL) {
-		set_queue(f, f->queue);
-		return f;
-	}
-	f = xcalloc(1, sizeof(*f));
-	f->rights = r;
-	memcpy(f->digest, key.digest, DIGEST_LEN);
-	LIST_INIT(&f->waits);
-	RB_INSERT(found_tree, &r->found, f);
-	admit(f, &r->unknown);
-	return f;
+	set_queue(latest, q);
+	evict(q, latest);
 }
 
 static void
@@ -287,10 +286,13 @@ set(struct found *f, const struct acl *acl, const char *why)
 	f->acl = acl;
 	f->why = why;
 	f->down = false;
-	if (acl != NULL)
+	if (acl != NULL) {
 		admit(f, &f->rights->valid);
-	else
-		forget_secret(f);
+		return;
+	}
+	forget_secret(f);
+	if (f->queue == &f->rights->valid)
+		admit(f, &f->rights->revoked);
 }
 
 /* Records that the token no longer exists.  The next caller checks again. */
@@ -339,6 +341,63 @@ bool
 rights_tables_decide(const struct rights *r, const struct acl_token *t)
 {
 	return (t != NULL && t->local) || tables_decide(r);
+}
+
+/*
+ * Releases the idle tokens that this server's tables no longer have.  find_here()
+ * would notice that only if they were used again.  rights_check.c does the same
+ * for tokens that other servers have resolved.
+ */
+static void
+sweep_deleted(struct rights *r)
+{
+	struct found	*f, *next;
+	uint64_t	 changed = r->ops.changed(r->ops.arg) + 1;
+
+	TAILQ_FOREACH_REVERSE_SAFE(f, &r->valid.by_use, found_list, by_use,
+	    next) {
+		if (ev_now(r->ev) - f->used_ms < SWEEP_MS)
+			break;
+		if (f->changed == 0 || f->changed == changed || is_busy(f) ||
+		    r->ops.has_token(acl_accessor(f->acl), r->ops.arg))
+			continue;
+		if (tables_decide(r))
+			found_free(f);
+		else
+			set_not_found(f);
+	}
+}
+
+static void
+sweep(struct rights *r, const struct found *latest)
+{
+	r->swept_ms = ev_now(r->ev);
+	if (r->ops.has_token != NULL)
+		sweep_deleted(r);
+	evict(&r->revoked, latest);
+	evict(&r->unknown, latest);
+}
+
+/* Returns the secret's entry, which may be new.  Other entries may be freed. */
+static struct found *
+remember(struct rights *r, const char *secret)
+{
+	struct found	key, *f;
+
+	digest_of(r, secret, key.digest);
+	if ((f = RB_FIND(found_tree, &r->found, &key)) != NULL) {
+		set_queue(f, f->queue);
+	} else {
+		f = xcalloc(1, sizeof(*f));
+		f->rights = r;
+		memcpy(f->digest, key.digest, DIGEST_LEN);
+		LIST_INIT(&f->waits);
+		RB_INSERT(found_tree, &r->found, f);
+		admit(f, &r->unknown);
+	}
+	if (ev_now(r->ev) - r->swept_ms >= SWEEP_MS)
+		sweep(r, f);
+	return f;
 }
 
 /* By our own tables.  False: they do not say. */

@@ -29,6 +29,7 @@ struct rights_ops {
 	 * number after each change of them.
 	 */
 	const struct acl_token	*(*token)(const char *secret, void *arg);
+	bool			 (*has_token)(const char *accessor, void *arg);
 	const struct acl_role	*(*role)(const char *id, void *arg);
 	const struct acl_policy	*(*policy)(const char *id, void *arg);
 	uint64_t		 (*changed)(void *arg);

@@ -83,8 +83,10 @@ struct rights {
 	bool			 uses_mesh_rule;	/* see mesh_rule.h */
 	bool			 silent;	/* see rights_silent() */
 	struct found_tree	 found;
-	struct found_queue	 valid;		/* are tokens, or once were */
+	struct found_queue	 valid;		/* have an acl */
+	struct found_queue	 revoked;	/* once had one */
 	struct found_queue	 unknown;	/* all other secrets */
+	uint64_t		 swept_ms;
 	struct acl_cache	*shared;
 	size_t			 private_size;	/* of all entries' permissions */
 	size_t			 nasks;		/* under way */

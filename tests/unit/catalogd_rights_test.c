@@ -153,6 +153,14 @@ own_token(const char *secret, void *arg)
 	    strncmp(secret, "many", 4) == 0) ? &b->token : NULL;
 }
 
+static bool
+own_has_token(const char *accessor, void *arg)
+{
+	struct bench	*b = arg;
+
+	return b->known && strcmp(accessor, b->token.accessor) == 0;
+}
+
 static const struct acl_role *
 own_role(const char *id, void *arg)
 {
@@ -207,6 +215,7 @@ setup(struct bench *b, bool server, const char *down)
 	b->agent.server = server;
 	if (server) {
 		ops.token = own_token;
+		ops.has_token = own_has_token;
 		ops.role = own_role;
 		ops.policy = own_policy;
 		ops.changed = changed;
@@ -994,7 +1003,95 @@ START_TEST(idle_tokens_cost_no_lookups)
 }
 END_TEST
 
+/* ---- deleted tokens ---- */
+
+#define MINUTE_MS	UINT64_C(60000)
+#define HOUR_MS		(60 * MINUTE_MS)
+
+/* Makes all entries older, and then uses the cache for another secret. */
+static void
+idle_for(struct bench *b, uint64_t ms)
+{
+	const uint8_t	 first[DIGEST_LEN] = { 0 };
+	struct found	*f;
+
+	for (f = rights_entry_from(b->rights, first); f != NULL;
+	    f = rights_entry_next(f))
+		f->used_ms -= ms;
+	b->rights->swept_ms -= ms;
+	(void)rights_last(b->rights, "guess");
+}
+
+START_TEST(a_server_releases_only_deleted_tokens)
+{
+	struct bench	b;
+	size_t		size;
+
+	setup(&b, true, "extend-cache");
+	size = acl_cache_size(b.rights->shared);
+	for (unsigned i = 0; i < 100; i++)
+		acl_drop(find_numbered(&b, "many", i));
+	b.changed++;
+	idle_for(&b, 2 * MINUTE_MS);
+	ck_assert_uint_eq(b.rights->valid.n, 100);
+	b.known = false;
+	b.changed++;
+	idle_for(&b, 2 * MINUTE_MS);
+	ck_assert_uint_eq(b.rights->valid.n + b.rights->revoked.n, 0);
+	ck_assert_uint_eq(acl_cache_size(b.rights->shared), size);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(an_outage_does_not_revive_a_released_local_token)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup(&b, true, "allow");
+	move_to_secondary(&b);
+	b.token.local = true;
+	ck_assert(reads(&b, "the-secret", "a"));
+	b.known = false;
+	b.changed++;
+	idle_for(&b, 2 * MINUTE_MS);
+	ck_assert_uint_eq(b.rights->valid.n, 0);
+	b.error = "No path to datacenter";
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(revocations_are_bounded_and_evict_no_token)
+{
+	struct bench	b;
+	char		secret[32];
+
+	unit_clock_start();
+	setup(&b, false, "extend-cache");
+	ck_assert(reads(&b, "the-secret", "a"));
+	idle_for(&b, 2 * HOUR_MS);
+	for (unsigned i = 0; i < 5000; i++) {
+		(void)snprintf(secret, sizeof(secret), "job%u", i);
+		ck_assert(reads(&b, secret, "a"));
+		rights_not_found(b.rights, secret);
+	}
+	ck_assert_uint_eq(b.rights->revoked.n, 4096);
+	ck_assert_uint_eq(b.rights->valid.n, 1);
+	idle_for(&b, 71 * HOUR_MS);
+	ck_assert_uint_eq(b.rights->revoked.n, 4096);
+	idle_for(&b, 2 * HOUR_MS);
+	ck_assert_uint_eq(b.rights->revoked.n, 0);
+	b.error = "No known Consul servers";
+	ck_assert(reads(&b, "the-secret", "a"));
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_rights",
+    a_server_releases_only_deleted_tokens,
+    an_outage_does_not_revive_a_released_local_token,
+    revocations_are_bounded_and_evict_no_token,
     an_outage_does_not_undo_the_revocation_of_an_idle_token,
     idle_tokens_cost_no_lookups,
     silence_releases_only_cached_tokens_and_the_lookup_continues,
