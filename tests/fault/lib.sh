@@ -24,7 +24,8 @@ unsever() { ip netns exec "${TAG}sw" nft delete table bridge cut; }
 # machines NODE...: their daemons are started with machine.c from now on.
 machines() {
 	local d n
-	cc -shared -fPIC -O1 -o "$T/machine.so" tests/fault/machine.c -ldl || { fail "the machine is built"; finish; }
+	cc -shared -fPIC -O1 -o "$T/machine.so" tests/fault/machine.c ${MACHINE_SOURCES:+"$MACHINE_SOURCES"} -ldl ||
+	    { fail "the machine is built"; finish; }
 	# discod gives its children an environment of its own: their start is wrapped.
 	for n in "$@"; do
 		mkdir -p "$T/$n/bin"
