@@ -291,7 +291,7 @@ suite_watch_expiry(struct parent *p)
 		p->clock_base_s = clock_base_s();
 		ev_timer_set(p->clock_poll, CLOCK_POLL_MS);
 	}
-	/* What has expired stopped the start, or is among its warnings. */
+	/* What has expired is among the warnings of the configuration. */
 	log_expiring(p, false);
 	ev_timer_set(p->expiry, DAY_MS);
 	auto_config_follow(p);

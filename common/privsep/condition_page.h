@@ -18,6 +18,8 @@
 #define PAGE_JOIN	"docs/troubleshooting.md#a-node-does-not-join"
 #define PAGE_NEXT_START	"docs/troubleshooting.md#a-change-has-no-effect"
 #define PAGE_REFUSED	"docs/troubleshooting.md#a-program-ignores-an-error"
+#define PAGE_REMOVED	"docs/troubleshooting.md#a-service-has-disappeared"
+#define PAGE_EXPIRED	"docs/troubleshooting.md#a-certificate-has-expired"
 #define PAGE_SPLIT \
 	"docs/troubleshooting.md#a-server-has-created-a-second-cluster"
 #define PAGE_START	"docs/troubleshooting.md#the-agent-does-not-start"
