@@ -2,7 +2,7 @@
  * doctor: prints the conditions of this node and of the servers.  The daemons
  * find them.  This command adds only those of an agent that does not respond,
  * those that only a program on the host can see, and those that depend on the
- * caller's token (failing.h, inquiry.h and refusals.h).
+ * caller's token (failing.h, inquiry.h, refusals.h and removed.h).
  */
 #include <errno.h>
 #include <pwd.h>
@@ -23,6 +23,7 @@
 #include "discoctl/doctor/listeners.h"
 #include "discoctl/doctor/lookups.h"
 #include "discoctl/doctor/refusals.h"
+#include "discoctl/doctor/removed.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/host_check.h"
 #include "discoctl/lib/installation.h"
@@ -185,6 +186,7 @@ add_own_findings(struct ctl *c, struct condition_report *r)
 	inquire_intentions(c, r);
 	inquire_primaries(c, self.json, r);
 	failing_report(c, self.json, r);
+	removed_report(c, self.json, r);
 	condition_report_sort(r);
 	answer_free(&self);
 	return true;

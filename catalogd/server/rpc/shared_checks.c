@@ -48,9 +48,10 @@ check_expire(struct server *srv, const char *id, struct wbuf *entry)
 	str_set(&result->check_id, id);
 	str_set(&result->secret, c->secret);
 	result->index = c->row->modify_index;
-	if (awaits_removal(c))
+	if (awaits_removal(c)) {
 		result->deregister = true;
-	else if (!shared_check_is_maintenance(c)) {
+		str_set(&change.cause.by, AUTHOR_CRITICAL);
+	} else if (!shared_check_is_maintenance(c)) {
 		str_set(&result->status, HEALTH_CRITICAL);
 		result->output = check_expired_output(c->row->output);
 	}
