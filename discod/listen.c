@@ -461,6 +461,16 @@ listen_report_late(struct parent *p)
 	}
 }
 
+void
+listen_report_deleted(const struct parent *p)
+{
+	for (const struct bound *b = p->bound; b < p->bound + p->nbound; b++)
+		if (b->ip == NULL && access(b->text, F_OK) == -1 &&
+		    errno == ENOENT)
+			condition_set(CONDITION_SOCKET_DELETED, b->text, "The "
+			    "agent still listens, but the file is gone.");
+}
+
 char *
 listen_try(const struct listen_vec *running, const struct listen_vec *next,
     const struct listen_addr *a)

@@ -33,6 +33,8 @@ char *listen_try(const struct listen_vec *running,
 
 /* Sets the polled condition for each address that has not appeared yet. */
 void listen_report_late(struct parent *);
+/* The same for each Unix socket whose file has been deleted. */
+void listen_report_deleted(const struct parent *);
 
 /* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
 int listen_as_server(struct parent *);

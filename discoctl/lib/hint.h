@@ -2,7 +2,7 @@
  * Hints for failed requests.  The error line itself keeps Consul's wording
  * because scripts match on it; the hint adds the cause and the next step.
  *
- * Both functions return one line without a newline, which the caller frees, or
+ * These functions return one line without a newline, which the caller frees, or
  * NULL if there is nothing to add.
  */
 #ifndef DISCOCTL_LIB_HINT_H
@@ -21,6 +21,8 @@ struct hint_response {
 };
 
 char *hint_for_response(const struct hint_response *);
+/* For a request without a token that the agent on this host has denied. */
+char *hint_for_lost_socket(void);
 
 /*
  * For a request that got no response.  addr is the address that the user gave,

@@ -276,6 +276,24 @@ installation_expire(void)
 	searched = false;
 }
 
+char *
+installation_lost_socket(void)
+{
+	struct strs dirs = { 0 };
+	struct ucred peer;
+	char *path = NULL;
+
+	if (geteuid() != 0 || installation_agent() != NULL ||
+	    has_listener(CONTROL_RUN_DIR, &peer))
+		return NULL;
+	list_run_dirs(&dirs);
+	if (dirs.n == 1 && !has_listener(dirs.item[0], &peer) &&
+	    errno == ENOENT)
+		xasprintf(&path, "%s/" API_SOCKET, dirs.item[0]);
+	strs_clear(&dirs);
+	return path;
+}
+
 /* ---- advice ---- */
 
 static bool

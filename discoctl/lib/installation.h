@@ -42,6 +42,12 @@ const struct consul_agent *installation_agent(void);
 /* Invalidates that result.  An agent's run directory changes at each start. */
 void installation_expire(void);
 
+/*
+ * Returns the path of the only agent's socket, if that still listens but root
+ * finds no such file.  Otherwise it returns NULL.  The caller frees the path.
+ */
+char *installation_lost_socket(void);
+
 /* Returns true if this host's agent runs, or would run, as "consul agent". */
 bool installation_is_consul(void);
 

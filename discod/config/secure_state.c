@@ -353,6 +353,20 @@ secure_ca(const char *dir, bool server, struct secure_certs *c,
 }
 
 void
+secure_check_role(const struct values *v, const char *dir,
+    const struct secure_state *s, struct problems *p)
+{
+	char	*key = config_secure_path(dir, SECURE_CA_KEY);
+
+	if (v_bool(v, KEY_SERVER) && !s->server && access(key, F_OK) == -1)
+		problem(p, v_where(v, KEY_SERVER), "\"server\" is true, but "
+		    "this host is enrolled as a client; remove that setting, "
+		    "or, to make the host a server, enroll it again with a "
+		    "ticket from \"discoctl ticket -server\"");
+	free(key);
+}
+
+void
 secure_advise(const char *dir, bool has_state, struct problems *p)
 {
 	char	*folder = config_secure_path(dir, ""), *line;
