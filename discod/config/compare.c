@@ -7,9 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/file.h"
 #include "common/base/util.h"
 #include "discod/config/compare.h"
 #include "discod/config/config_int.h"
+
+#define BLANK_MAX	4096	/* A larger file does not count as empty. */
 
 struct comparison {
 	const struct config	*running, *next;
@@ -168,6 +171,55 @@ find_overrides(const struct comparison *c)
 		    repeated->item[i].val);
 }
 
+/* A template that fails often leaves a newline. */
+static bool
+is_blank(const char *file)
+{
+	size_t	 len;
+	char	*text = *file == '/' ? file_read(file, BLANK_MAX, &len) : NULL;
+	bool	 blank = text != NULL && strspn(text, " \t\r\n") == len;
+
+	free(text);
+	return blank;
+}
+
+/* Reports the file of a place if it is empty, and is not in the list yet. */
+static void
+report_if_emptied(const struct comparison *c, const char *where,
+    const char *kind, const char *name, struct strs *reported)
+{
+	char *file = file_of(where);
+
+	if (!strs_has(reported, file) && is_blank(file)) {
+		report(c, CHANGE_EMPTIED, file, "The running agent has the %s "
+		    "%s from it.", kind, name);
+		strs_add(reported, file);
+	}
+	free(file);
+}
+
+static void
+find_emptied(const struct comparison *c)
+{
+	const struct config	*old = c->running;
+	const struct value	*v;
+	struct strs		 reported = { 0 };
+
+	for (size_t i = 0; i < old->services.n; i++)
+		report_if_emptied(c, old->service_at.item[i], "service",
+		    old->services.item[i].id, &reported);
+	for (size_t i = 0; i < old->checks.n; i++)
+		report_if_emptied(c, old->check_at.item[i], "check",
+		    old->checks.item[i].id, &reported);
+	for (size_t i = 0; i < KEY_MAX; i++) {
+		v = &old->values->v[i];
+		if (v->where != NULL && !value_equal(v, &c->next->values->v[i]))
+			report_if_emptied(c, v->where, "key",
+			    config_keys[i].path, &reported);
+	}
+	strs_clear(&reported);
+}
+
 #define DEF_LIST(vec, at) \
 	(struct def_list){ (const char *)(vec).item, (vec).n, &(at) }
 
@@ -196,6 +248,7 @@ config_compare(const struct config *old, const struct config *new,
 		compare_derived(&c, KEY_NODE_ID, old->agent.node_id,
 		    new->agent.node_id);
 	find_overrides(&c);
+	find_emptied(&c);
 	free(c.state);
 	free(c.kept);
 }

@@ -12,6 +12,7 @@ enum config_change {
 	CHANGE_RELOADS,		/* A reload applies it. */
 	CHANGE_RESTARTS,	/* Only a restart applies it. */
 	CHANGE_OF_HOST,		/* No setting has changed, but its result has. */
+	CHANGE_EMPTIED,		/* The subject is a file that is now empty. */
 	CHANGE_OVERRIDDEN	/* The subject is the place of the setting. */
 };
 
