@@ -107,7 +107,7 @@ static void
 check_dns(struct ctl *c, const struct json *self, struct condition_report *r)
 {
 	bool	 intended = host_resolver_is_intended(self);
-	char	*fault = host_dns_fault(self);
+	char	*fault = host_dns_fault(self), *silence = NULL;
 
 	if (fault != NULL)
 		conditions_add(r, CONDITION_DNS_UNREACHABLE, "", "%s", fault);
@@ -115,9 +115,13 @@ check_dns(struct ctl *c, const struct json *self, struct condition_report *r)
 		return;
 	else if ((fault = host_resolver_fault(self)) == NULL)
 		lookups_try(c, self, r);
-	else if (intended)
-		conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "", "%s",
-		    fault);
+	else if (intended) {
+		silence = host_resolver_silence();
+		conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "",
+		    "%s%s%s", fault, silence != NULL ? " " : "",
+		    str_or(silence, ""));
+	}
+	free(silence);
 	free(fault);
 }
 

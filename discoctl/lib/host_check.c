@@ -16,6 +16,7 @@
 #include "discoctl/lib/host_check.h"
 
 #define TEST_NAME	"c0000201.addr"		/* 192.0.2.1 */
+#define NAME_SERVERS_MAX 3	/* The C library ignores further ones. */
 #define SAMPLES_MAX	64	/* An answer can be a random subset. */
 /* The files that docs/guides/dns.md creates, and their usual names. */
 static const char *const resolver_files[] = {
@@ -184,20 +185,53 @@ host_address_fault(const struct json *self, const char *name,
 	return fault;
 }
 
+/* Adds the name servers that the resolver uses. */
+static void
+read_name_servers(struct strs *servers)
+{
+	FILE	*file = fopen("/etc/resolv.conf", "re");
+	char	 line[256], server[64];
+
+	if (file == NULL)
+		return;
+	while (servers->n < NAME_SERVERS_MAX &&
+	    fgets(line, sizeof(line), file) != NULL)
+		if (sscanf(line, " nameserver %63s", server) == 1)
+			strs_add(servers, server);
+	(void)fclose(file);
+}
+
 /* Without a name server in the file, the resolver uses this host. */
 bool
 host_resolver_is_local(void)
 {
-	FILE	*file = fopen("/etc/resolv.conf", "re");
-	char	 line[256], server[64] = "127.0.0.1";
+	struct strs	servers = { 0 };
+	bool		local;
 
-	if (file == NULL)
-		return true;
-	while (fgets(line, sizeof(line), file) != NULL &&
-	    sscanf(line, " nameserver %63s", server) != 1)
-		continue;
-	(void)fclose(file);
-	return addr_names_loopback(server);
+	read_name_servers(&servers);
+	local = servers.n == 0 || addr_names_loopback(servers.item[0]);
+	strs_clear(&servers);
+	return local;
+}
+
+/* Every working server responds about localhost, without asking another. */
+char *
+host_resolver_silence(void)
+{
+	struct strs	 servers = { 0 };
+	size_t		 silent = 0;
+	char		*text = NULL;
+
+	read_name_servers(&servers);
+	while (silent < servers.n &&
+	    dns_query(servers.item[silent], "localhost.") == WHY_DNS_SILENT)
+		silent++;
+	if (servers.n > 0 && silent == servers.n)
+		xasprintf(&text, "The host's resolver does not answer at all: "
+		    "no name server in /etc/resolv.conf responds. Start or "
+		    "replace the one at %s.", servers.item[0]);
+	strs_clear(&servers);
+	return text;
 }
 
 bool

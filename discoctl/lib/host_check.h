@@ -26,6 +26,11 @@ bool host_has_agent(const struct json *self);
  */
 char *host_dns_fault(const struct json *self);
 char *host_resolver_fault(const struct json *self);
+/*
+ * Returns sentences, which the caller frees, if the resolver has name servers
+ * and none of them responds.  Otherwise it returns NULL.
+ */
+char *host_resolver_silence(void);
 /* Returns true if the resolver shows signs of having been set up for disco. */
 bool host_resolver_is_intended(const struct json *self);
 /* Returns true if the resolver sends its queries to this host. */
