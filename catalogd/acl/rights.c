@@ -233,6 +233,10 @@ digest_of(struct rights *r, const char *secret, uint8_t digest[DIGEST_LEN])
 	memcpy(l->digest, digest, DIGEST_LEN);
 }
 
+/*
+ * If acl.down_policy is "allow", only its entry denies a deleted token during an
+ * outage.  A revocation is then kept like a token, and age alone ends no denial.
+ */
 static bool
 should_evict(const struct found *f)
 {
@@ -240,8 +244,11 @@ should_evict(const struct found *f)
 	size_t			 n = f->queue->n;
 	uint64_t		 idle_ms = ev_now(r->ev) - f->used_ms;
 
-	if (f->queue != &r->valid)
+	if (f->queue != &r->valid &&
+	    strcmp(str_or(r->conf.down_policy, ""), "allow") != 0)
 		return n > DENIED_MAX || idle_ms > DENIED_IDLE_MS;
+	if (f->queue == &r->unknown)
+		return n > DENIED_MAX;
 	return n > VALID_MIN && (idle_ms > IDLE_MS ||
 	    n * sizeof(*f) + r->private_size + acl_cache_size(r->shared) >
 	    MEMORY_MAX);

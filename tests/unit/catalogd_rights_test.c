@@ -1088,7 +1088,38 @@ START_TEST(revocations_are_bounded_and_evict_no_token)
 }
 END_TEST
 
+START_TEST(down_policy_allow_keeps_old_and_many_revocations)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+	char			 secret[32];
+
+	unit_clock_start();
+	setup(&b, false, "allow");
+	ck_assert(reads(&b, "the-secret", "a"));
+	rights_not_found(b.rights, "the-secret");
+	rights_not_found(b.rights, "deleted-before-its-first-use");
+	idle_for(&b, 100 * HOUR_MS);
+	b.error = "No known Consul servers";
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	ck_assert_str_eq(find(&b, "deleted-before-its-first-use", &acl),
+	    "ACL not found");
+	b.error = NULL;
+	for (unsigned i = 0; i < 5000; i++) {
+		(void)snprintf(secret, sizeof(secret), "job%u", i);
+		ck_assert(reads(&b, secret, "a"));
+		rights_not_found(b.rights, secret);
+	}
+	b.error = "No known Consul servers";
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	idle_for(&b, 2 * HOUR_MS);
+	ck_assert_uint_eq(b.rights->revoked.n, 4096);
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_rights",
+    down_policy_allow_keeps_old_and_many_revocations,
     a_server_releases_only_deleted_tokens,
     an_outage_does_not_revive_a_released_local_token,
     revocations_are_bounded_and_evict_no_token,
