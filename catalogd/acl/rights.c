@@ -260,7 +260,7 @@ is_busy(const struct found *f)
 	return f->ask != NULL || !LIST_EMPTY(&f->waits) || f->notifying;
 }
 
-/* Evicts the least recently used entries of a queue, but never this one. */
+/* Evicts the least recently used entries, but never latest, which may be NULL. */
 static void
 evict(struct found_queue *q, const struct found *latest)
 {
@@ -376,13 +376,13 @@ sweep_deleted(struct rights *r)
 }
 
 static void
-sweep(struct rights *r, const struct found *latest)
+sweep(struct rights *r)
 {
 	r->swept_ms = ev_now(r->ev);
 	if (r->ops.has_token != NULL)
 		sweep_deleted(r);
-	evict(&r->revoked, latest);
-	evict(&r->unknown, latest);
+	evict(&r->revoked, NULL);
+	evict(&r->unknown, NULL);
 }
 
 /* Returns the secret's entry, which may be new.  Other entries may be freed. */
@@ -391,6 +391,8 @@ remember(struct rights *r, const char *secret)
 {
 	struct found	key, *f;
 
+	if (ev_now(r->ev) - r->swept_ms >= SWEEP_MS)
+		sweep(r);
 	digest_of(r, secret, key.digest);
 	if ((f = RB_FIND(found_tree, &r->found, &key)) != NULL) {
 		set_queue(f, f->queue);
@@ -402,8 +404,6 @@ remember(struct rights *r, const char *secret)
 		RB_INSERT(found_tree, &r->found, f);
 		admit(f, &r->unknown);
 	}
-	if (ev_now(r->ev) - r->swept_ms >= SWEEP_MS)
-		sweep(r, f);
 	return f;
 }
 

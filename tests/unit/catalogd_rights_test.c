@@ -1008,9 +1008,8 @@ END_TEST
 #define MINUTE_MS	UINT64_C(60000)
 #define HOUR_MS		(60 * MINUTE_MS)
 
-/* Makes all entries older, and then uses the cache for another secret. */
 static void
-idle_for(struct bench *b, uint64_t ms)
+age_entries(struct bench *b, uint64_t ms)
 {
 	const uint8_t	 first[DIGEST_LEN] = { 0 };
 	struct found	*f;
@@ -1019,6 +1018,13 @@ idle_for(struct bench *b, uint64_t ms)
 	    f = rights_entry_next(f))
 		f->used_ms -= ms;
 	b->rights->swept_ms -= ms;
+}
+
+/* Makes all entries older, and then uses the cache for another secret. */
+static void
+idle_for(struct bench *b, uint64_t ms)
+{
+	age_entries(b, ms);
 	(void)rights_last(b->rights, "guess");
 }
 
@@ -1058,6 +1064,28 @@ START_TEST(an_outage_does_not_revive_a_released_local_token)
 	ck_assert_uint_eq(b.rights->valid.n, 0);
 	b.error = "No path to datacenter";
 	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_sweep_never_frees_the_entry_that_is_looked_up)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup(&b, true, "extend-cache");
+	move_to_secondary(&b);
+	b.token.local = true;
+	ck_assert(reads(&b, "the-secret", "a"));
+	for (unsigned i = 0; i < 5000; i++)
+		acl_drop(find_numbered(&b, "many", i));
+	b.known = false;
+	b.changed++;
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	age_entries(&b, 2 * MINUTE_MS);
+	(void)rights_last(b.rights, "the-secret");
+	ck_assert_uint_eq(b.rights->valid.n, 0);
+	ck_assert_uint_eq(b.rights->revoked.n + b.rights->unknown.n, 4097);
 	teardown(&b);
 }
 END_TEST
@@ -1122,6 +1150,7 @@ UNIT_MAIN("catalogd_rights",
     down_policy_allow_keeps_old_and_many_revocations,
     a_server_releases_only_deleted_tokens,
     an_outage_does_not_revive_a_released_local_token,
+    a_sweep_never_frees_the_entry_that_is_looked_up,
     revocations_are_bounded_and_evict_no_token,
     an_outage_does_not_undo_the_revocation_of_an_idle_token,
     idle_tokens_cost_no_lookups,
