@@ -207,7 +207,8 @@ mute() { on "$1" nft 'add table inet mute; add chain inet mute out { type filter
 unmute() { on "$1" nft delete table inet mute; }
 
 cleanup() {
-	local n
+	# A signal can arrive during "IFS=... read", and the trap then inherits that IFS.
+	local n IFS=$' \t\n'
 	for n in $NODES; do crash_host "$n"; done
 	crash_host sw
 	for n in $NODES sw; do
