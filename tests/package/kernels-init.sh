@@ -89,7 +89,11 @@ get() { wget -qO - "http://$CONSUL_HTTP_ADDR$1"; } # PATH
 passes() { get '/v1/health/service/web?passing' | grep 8080; }
 resolves() { nslookup "-type=$type" "$1.service.consul" "$host:8600" | grep -Fx "Address: $address"; }
 has_filter() { grep '^Seccomp:.2' "/proc/$(pidof "$1" | cut -d ' ' -f 1)/status"; } # DAEMON
-has_landlock() { get /v1/disco/status | tr -d ' \n' | grep -E '"Name":"catalogd"[^}]*landlock'; }
+# A daemon's limits appear after five seconds, and their braces would end the match.
+has_landlock() {
+	get /v1/disco/status | tr -d ' \n' | sed 's/"Limits":[^]]*]//g' |
+	    grep -E '"Name":"catalogd"[^}]*landlock'
+}
 has_ended() { [ ! -d "/proc/$1" ]; } # PID
 lacks() { [ "$(grep -c "$1" "$2")" = 0 ]; } # TEXT FILE
 
