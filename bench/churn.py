@@ -1,80 +1,112 @@
-"""churn.py REGISTRATIONS RATE: runs the load of bench/churn, and reports the memory."""
+"""churn.py REGISTRATIONS: runs the load of bench/churn, and reports the growth of each heap."""
 import itertools
+import math
 import statistics
 import sys
 import time
-from typing import NamedTuple
+import uuid
 
 import churn_load as load  # type: ignore[import]
-from driver import Failure, shell  # type: ignore[import]
+from churn_heap import come_to_rest, read_counters  # type: ignore[import]
+from driver import Failure, Refused, awaited, shell  # type: ignore[import]
 
 WAVE_ROUNDS = 10
-REPORTS = 10
-# Each host is shown one unknown secret per 30 registrations, and remembers 4,096.
-FULL_REGISTRATIONS = 125000
-# Tombstones have the longest retention that the load does not cut short.
-FULL_S = 16 * 60
+WAVE_REGISTRATIONS = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
+WARM_UP_WAVES = 3
+STRETCHES = 8
+# Student's t for 95% confidence and STRETCHES - 1 degrees of freedom.
+T_95 = 2.365
+# A cache holds 4,096.  The rest makes up for those that a sweep releases.
+FILLING_TOKENS = 4500
+BATCH_TOKENS = 30
+CACHED_CERTIFICATES = 256
+# These pass the hour for which an idle token is kept.  Those of all samples together do not
+# reach the renewal of a certificate, so the caches stay full.
+STEPS_S = [600, 3700, 1200]
+# The servers release their buffers only some time after the last write.
+SETTLE_S = 12
 PER_REGISTRATIONS = 100000
 GROWTH_MAX_KB = 1000
 
-
-class Sample(NamedTuple):
-    registrations: int
-    seconds: float
-    kb: dict[tuple[str, str], int]      # by program and host
+Daemon = tuple[str, str, int]   # program, host and process ID
 
 
-def anonymous_kb() -> dict[tuple[str, str], int]:
-    return {(program, host.name):
-            int(load.read_file("/proc", str(pid), "smaps_rollup").split("Anonymous:")[1].split()[0])
-            for host in load.HOSTS for program, pid in load.daemons(host).items()}
+def show_to_all(secret: str) -> None:
+    """Makes each host look up the secret, which need not be a token."""
+    for host in load.HOSTS:
+        try:
+            host.get("agent/services", secret)
+        except Refused as error:
+            if "status 403" not in str(error):
+                raise Failure("%s: %s" % (host, error))
 
 
-def report(sample: Sample) -> None:
-    """Prints each catalogd, and the largest process of each other program."""
-    programs = sorted({program for program, _ in sample.kb} - {"catalogd"})
-    shell("say", "%d registrations, %d s, kB: catalogd %s; %s" % (
-        sample.registrations, sample.seconds,
-        " ".join(str(sample.kb["catalogd", host.name]) for host in load.HOSTS),
-        ", ".join("%s %d" % (program, max(kb for (p, _), kb in sample.kb.items() if p == program))
-                  for program in programs)))
+def fill_caches() -> None:
+    server = load.SERVERS[0]
+    names = ["filling-%07d" % number for number in range(FILLING_TOKENS)]
+    tokens = [load.new_token(server, ServiceIdentities=[{"ServiceName": name}]) for name in names]
+    for token in tokens:
+        show_to_all(token["SecretID"])
+        show_to_all(str(uuid.uuid4()))
+    # A server remembers only a deleted token that is used again before its next sweep.
+    for first in range(0, len(tokens), BATCH_TOKENS):
+        batch = tokens[first:first + BATCH_TOKENS]
+        for token in batch:
+            load.remove(server, "acl/token/" + token["AccessorID"])
+        for token in batch:
+            show_to_all(token["SecretID"])
+    for host, name in itertools.product(load.CLIENTS, names[:CACHED_CERTIFICATES]):
+        awaited(host.get, "agent/connect/ca/leaf/" + name, load.ADMIN)
 
 
-def soak(total: int, rate: float) -> list[Sample]:
-    samples: list[Sample] = []
-    wave = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
+def report(registrations: int, kb: dict[Daemon, float]) -> None:
+    programs = sorted({daemon[0] for daemon in kb})
+    shell("say", "%d registrations, kB on each host: %s" % (registrations, "; ".join(
+        program + "".join(" %d" % kb[daemon] for daemon in sorted(kb) if daemon[0] == program)
+        for program in programs)))
+
+
+def soak(waves: int) -> list[dict[Daemon, float]]:
+    """Returns the live heaps in kB, at the start and after each stretch of so many waves."""
+    samples: list[dict[Daemon, float]] = []
     numbers = itertools.count()
-    began = time.monotonic()
-    for done in range(wave, total + wave, wave):
-        load.run_wave(load.KINDS, list(itertools.islice(numbers, WAVE_ROUNDS)))
-        time.sleep(max(0, began + done / rate - time.monotonic()))
-        samples.append(Sample(done, time.monotonic() - began, anonymous_kb()))
-        if done * REPORTS // total > (done - wave) * REPORTS // total:
-            report(samples[-1])
+    for stretch, length in enumerate([WARM_UP_WAVES] + STRETCHES * [waves]):
+        for _ in range(length):
+            load.run_wave(load.KINDS, list(itertools.islice(numbers, WAVE_ROUNDS)))
+        come_to_rest(STEPS_S)
+        time.sleep(SETTLE_S)
+        samples.append({daemon: counters[0] / 1000 for daemon, counters in read_counters().items()})
+        if samples[-1].keys() != samples[0].keys():
+            raise Failure("a daemon has restarted")
+        report(stretch * waves * WAVE_REGISTRATIONS, samples[-1])
     return samples
 
 
-def growth_kb(samples: list[Sample], daemon: tuple[str, str]) -> float:
-    return PER_REGISTRATIONS * statistics.linear_regression(
-        [sample.registrations for sample in samples],
-        [sample.kb[daemon] for sample in samples]).slope
+def growth_kb(heaps: list[float], stretch_registrations: int) -> tuple[float, float]:
+    """Returns the slope per PER_REGISTRATIONS, and its margin of error."""
+    xs = [i * stretch_registrations / PER_REGISTRATIONS for i in range(len(heaps))]
+    slope, intercept = statistics.linear_regression(xs, heaps)
+    residue = sum((kb - intercept - slope * x) ** 2 for x, kb in zip(xs, heaps))
+    return slope, T_95 * math.sqrt(residue / (len(xs) - 2) / statistics.pvariance(xs) / len(xs))
 
 
-def check_growth(samples: list[Sample]) -> None:
-    full = [sample for sample in samples
-            if sample.registrations >= FULL_REGISTRATIONS and sample.seconds >= FULL_S]
-    if not full or full[-1].registrations - full[0].registrations < PER_REGISTRATIONS:
-        shell("skip", "the run is too short to measure the growth with full tables")
-        return
-    for daemon in sorted(full[-1].kb):
-        kb = growth_kb(full, daemon)
-        shell("pass" if kb <= GROWTH_MAX_KB else "fail",
-              "%s of %s grows by %d kB per 100,000 registrations" % (*daemon, kb))
+def run(registrations: int) -> None:
+    waves = math.ceil(registrations / STRETCHES / WAVE_REGISTRATIONS)
+    fill_caches()
+    samples = soak(waves)
+    for daemon in sorted(samples[0]):
+        kb, margin = growth_kb([sample[daemon] for sample in samples], waves * WAVE_REGISTRATIONS)
+        text = "%s of %s grows by %d +/- %d kB per 100,000 registrations" % (
+            *daemon[:2], kb, margin)
+        if abs(kb - GROWTH_MAX_KB) < margin:
+            shell("skip", text + ", so a verdict needs a longer run")
+        else:
+            shell("pass" if kb <= GROWTH_MAX_KB else "fail", text)
 
 
 if __name__ == "__main__":
     try:
-        check_growth(soak(int(sys.argv[1]), float(sys.argv[2])))
+        run(int(sys.argv[1]))
     except Failure as failure:
         shell("fail", " ".join(str(failure).split()))
     print("finish", flush=True)

@@ -2,6 +2,7 @@
  * A preloaded counter of a process's live allocations.  The counts are in the
  * mapped file $MACHINE.PID, as 64-bit numbers.  The one at position N counts
  * the chunks of N * STEP bytes, and the last one also counts all larger chunks.
+ * No chunk is empty, so position 0 has the sum of their bytes instead.
  */
 #define _GNU_SOURCE
 #include <sys/mman.h>
@@ -66,11 +67,14 @@ begin_counting(void)
 static void *
 count(void *p, int change)
 {
-	size_t	i;
+	size_t	bytes, i;
 
 	if (p == NULL)
 		return NULL;
-	i = (malloc_usable_size(p) + sizeof(size_t)) / STEP;
+	bytes = malloc_usable_size(p) + sizeof(size_t);
+	i = bytes / STEP;
+	__atomic_fetch_add(&counts[0], change * (int64_t)bytes,
+	    __ATOMIC_RELAXED);
 	__atomic_fetch_add(&counts[i < SIZES ? i : SIZES - 1], change,
 	    __ATOMIC_RELAXED);
 	return p;

@@ -5,17 +5,12 @@ Before each count, the clocks pass the longest retention, and the tables that ev
 get fixed contents.  A leak then raises the count of one chunk size with every stretch.  A library
 that initializes itself late, or a connection to another server, does not.
 """
-import array
-import ctypes
 import itertools
-import mmap
-import os
-import signal
 import sys
-import time
 
 import churn_load as load
-from driver import Failure, awaited, shell
+from churn_heap import come_to_rest, read_counters
+from driver import Failure, shell
 
 STRETCHES_MAX = 5
 WAVE_ROUNDS = 10
@@ -27,64 +22,14 @@ GOSSIPD_SLACK = 32
 # The first step ends what is idle, and the second passes the history's 72 hours.  The third
 # passes what has only begun to age after the second, such as the tombstones of a new leader.
 STEPS_S = [600, 4 * 86400, 4 * 86400]
-# Daemons drop things on timers of up to five seconds.
-TIMERS_S = 6
-RAFT_WINDOW_BYTES = 16 << 20
-JOURNAL_BYTES = 128 << 10
-VALUE_BYTES = 500 << 10
-KEY_BYTES = 8 << 10
-
-
-def advance_clocks(seconds):
-    """The signals interrupt epoll_wait(2), so that each daemon notices its expired timers."""
-    with open(load.T + "/machine", "r+b") as file:
-        ctypes.c_int64.from_buffer(mmap.mmap(file.fileno(), 0), 16).value += seconds
-    for host in load.HOSTS:
-        host.api.close()
-        for pid in load.daemons(host).values():
-            os.kill(pid, signal.SIGSTOP)
-            os.kill(pid, signal.SIGCONT)
-
-
-def touch_tables():
-    """The history and the token caches drop old rows only when they are used."""
-    load.remove(load.SERVERS[0], "acl/token/" + load.new_token(load.SERVERS[0])["AccessorID"])
-    for host in load.HOSTS:
-        awaited(host.get, "agent/services", load.ADMIN)
-
-
-def displace_tables():
-    """Fills the Raft log's window and the journal of removed rows."""
-    server = load.SERVERS[0]
-    for number in range(JOURNAL_BYTES // KEY_BYTES + 1):
-        path = "kv/" + str(number).zfill(KEY_BYTES)
-        load.write(server, path, b"")
-        load.remove(server, path)
-    for number in range(RAFT_WINDOW_BYTES // VALUE_BYTES + 1):
-        load.write(server, "kv/filler", bytes([number]) * VALUE_BYTES)
-
-
-def read_counts():
-    """Returns the live allocations by program, host and chunk size."""
-    counts = {}
-    for host in load.HOSTS:
-        for program, pid in load.daemons(host).items():
-            with open("%s/%s/machine.%d" % (load.T, host, pid), "rb") as file:
-                sizes = array.array("q", file.read())
-            if sum(sizes) <= 0:
-                raise Failure("%s of %s does not count its allocations" % (program, host))
-            counts.update({(program, host.name, pid, i * STEP_BYTES): n
-                           for i, n in enumerate(sizes)})
-    return counts
 
 
 def count_at_rest():
-    for seconds in STEPS_S:
-        advance_clocks(seconds)
-        touch_tables()
-        time.sleep(TIMERS_S)
-    displace_tables()
-    return read_counts()
+    """Returns the live allocations by program, host, process ID and chunk size."""
+    come_to_rest(STEPS_S)
+    return {(*daemon, i * STEP_BYTES): numbers[i]
+            for daemon, numbers in read_counters().items()
+            for i in range(1, len(numbers))}
 
 
 def run(rounds):
