@@ -111,10 +111,8 @@ function checkForm() {
 
 /** @param {import("./widgets.js").View} v */
 export function intentions(v) {
-	const create = button("New intention", () => editIntention(null), "primary");
-
 	v.main.append(heading({ title: "Intentions", summary: "Intentions allow or deny connections in the service mesh. The first match decides.",
-		actions: create }));
+		actions: guard(button("New intention", () => editIntention(null), "primary"), ["intention", "", "write-any"]) }));
 	const rows = filteredList(v, {
 		noun: "intention",
 		key: keyOf,
@@ -131,13 +129,5 @@ export function intentions(v) {
 	});
 
 	v.main.append(checkForm());
-	const services = get(path("catalog", "services"), { signal: v.signal, params: { stale: "" } }).then(Object.keys, () => null);
-
-	watch(ROUTE, async (/** @type {Intention[]} */ all, partial) => {
-		rows.set(all, partial);
-		/* The API cannot tell whether a token may write any intention, so the UI tries the names that it knows. */
-		const known = await services, names = known === null ? [] : ["", ...known, ...all.map(x => x.DestinationName)];
-
-		guard(create, ...[...new Set(names)].map(name => /** @type {import("./permissions.js").Need} */ (["intention", name])));
-	}, v);
+	watch(ROUTE, rows.set, v);
 }

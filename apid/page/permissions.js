@@ -6,7 +6,6 @@ import { hasToken, here, path, send } from "./api.js";
 import { el } from "./dom.js";
 
 const BATCH = 64;		/* the API's limit */
-const CHOICES_MAX = 1000;	/* a control with more stays enabled */
 
 /** @typedef {[resource: string, segment: string, access?: string]} Need The default access is write. */
 
@@ -75,7 +74,7 @@ function schedule() {
  * @param {HTMLButtonElement} button @param {...Need} needs @returns {HTMLButtonElement}
  */
 export function guard(button, ...needs) {
-	needsOf.set(button, needs.length > CHOICES_MAX ? [] : needs);
+	needsOf.set(button, needs);
 	apply(button);
 	schedule();
 	return button;

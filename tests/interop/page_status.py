@@ -381,6 +381,12 @@ def offers(who, may_write, role):
 
 
 def narrow_token():
+    for i, rule in enumerate(('service "future"', 'service_prefix "team-"')):
+        sign_in(new_token(f"early{i}", READ_ALL + "\n" + rule +
+                          ' { policy = "read" intentions = "write" }')["SecretID"])
+        go("intentions")
+        equal("an intention may precede its service: " + rule, buttons,
+              ({"New intention", "Test"}, {"Edit", "Delete"}))
     sign_in(new_token("narrow", READ_ALL + """
         key_prefix "new/" { policy = "write" }
         service "billing" { policy = "write" intentions = "write" }""")["SecretID"])
