@@ -6,11 +6,10 @@
  * What no row tells is unknown, never well.
  */
 import { clock, count } from "./dom.js";
-import { checkStatus, LABELS, STATUSES } from "./status.js";
+import { checkStatus, FIRST_RESULT_MS, LABELS, STATUSES } from "./status.js";
 
 const KEPT = 16;		/* rows that servers keep of one thing */
 const SURE = 2000;		/* a class with fewer has lost none to make room */
-const FIRST_RESULT_MS = 300000;	/* a new check that stayed critical for longer has probably failed */
 const SHOWN = 5;		/* spans that are put into words */
 
 /* Of several things the worst counts.  0: it is not there, or tells nothing. */

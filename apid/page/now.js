@@ -41,11 +41,7 @@ function reason(c) {
 }
 
 /* The last of them made it so. */
-function latest(checks) {
-	const all = checks.map(since).filter(s => s !== null);
-
-	return all.reduce((a, s) => a === null || s.at > a.at ? s : a, null);
-}
+const latest = checks => checks.map(since).reduce((a, s) => a === null || s?.at > a.at ? s : a, null);
 
 /* Returns the services that have critical checks.  The totals can be older than the checks. */
 function affected(index, totals) {
@@ -166,7 +162,7 @@ export async function now(v) {
 	const sections = [problemSection(v, "critical", "Failing or unavailable", "Most severe first"),
 		problemSection(v, "maintenance", "In maintenance", "DNS and health queries leave these out"),
 		problemSection(v, "waiting", "Waiting for their first check", "These are not healthy until the check passes")];
-	const outputs = list(CHECKS, checkKey, v.signal, since);
+	const outputs = list(CHECKS, c => checkKey(c) + checkStatus(c), v.signal, since);
 	let index = null, bad = [], catalog = null, before = null, leader;
 	let listed = new Map(), serverNames = new Map();	/* by a check's key, and by address */
 

@@ -5,7 +5,7 @@
  */
 import { chosen, follow, here, isHome, known, path } from "./api.js";
 import { el, time } from "./dom.js";
-import { badge } from "./status.js";
+import { badge, FIRST_RESULT_MS, overdue } from "./status.js";
 
 const RUNS_MS = 5000;
 const HISTORY_MS = 10000;
@@ -13,6 +13,8 @@ const CHANGES = 5;		/* shown of each check */
 const runs = new Map();		/* CheckID: of this agent */
 const changed = new Map();	/* by id(): the last row of the history */
 const seen = new Map();		/* by id(): { at, exact } of those that fail */
+
+let starts = [];		/* the oldest row, and those that registered a check that is still critical */
 
 const id = c => chosen() + "/" + c.Node + "/" + c.CheckID;
 
@@ -38,6 +40,15 @@ export async function followRuns(v, fn) {
 	}, { signal: v.signal, every: RUNS_MS, aside: true });
 }
 
+function findOverdue() {
+	const was = overdue.index;
+
+	overdue.index = starts.findLast(r => Date.now() - Date.parse(r.Time) > FIRST_RESULT_MS)?.Index ?? 0;
+	if (overdue.index !== was)
+		dispatchEvent(new Event("overdue"));
+}
+setInterval(findOverdue, RUNS_MS);
+
 /* fn(rows): the history, the newest first. */
 export function followHistory(v, fn) {
 	follow(path("disco", "history"), all => {
@@ -49,6 +60,8 @@ export function followHistory(v, fn) {
 				changed.set(id({ Node: r.Node, CheckID: r.ServiceID ? "_service_maintenance:" + r.ServiceID : "_node_maintenance" }), r);
 			else if (r.Kind === "member")
 				changed.set(id({ Node: r.Node, CheckID: "serfHealth" }), r);
+		starts = all.filter((r, i) => i === 0 || (!r.From && r.To === "critical" && changed.get(id(r)) === r));
+		findOverdue();
 		fn(all.reverse());
 	}, { signal: v.signal, params: { stale: "" }, every: HISTORY_MS, aside: true });
 }

@@ -7,6 +7,9 @@ import { el, state } from "./dom.js";
 import { ownerOf } from "./sidecars.js";
 
 const POLL_MS = 3000;
+export const FIRST_RESULT_MS = 300000;	/* a new check that stays critical for longer has probably failed */
+/** Checks that were registered up to this Raft index are older than that.  An "overdue" event follows each change. */
+export const overdue = { index: 0 };
 
 /**
  * @typedef {{ Node: string, CheckID: string, Status: string, ServiceID: string, ServiceName: string, Output: string,
@@ -43,7 +46,7 @@ const worst = statuses => STATUSES.find(s => statuses.includes(s)) ?? "passing";
 export const repeats = c => ownerOf(c.ServiceName) !== "" && c.Output.startsWith("Aliased check \"");
 
 /**
- * A check is waiting if an agent will run it, and it is still as it was registered.
+ * A check is waiting if an agent will run it, and it is still as it was registered a short time ago.
  * @param {Check} c @returns {string}
  */
 export function checkStatus(c) {
@@ -53,18 +56,16 @@ export function checkStatus(c) {
 		return "maintenance";
 	const silent = c.Output === "" || (repeats(c) && c.Output.endsWith("\" failing: "));
 
-	return silent && (c.Type || c.Definition?.Interval) && c.CreateIndex === c.ModifyIndex ? "waiting" : "critical";
+	return silent && (c.Type || c.Definition?.Interval) && c.CreateIndex === c.ModifyIndex &&
+		(c.CreateIndex ?? Infinity) > overdue.index ? "waiting" : "critical";
 }
 
 /**
  * Returns the status of an instance from its own checks and its node's, or that of a
  * node from its own.  Checks are expected to fail during their owner's maintenance.
- * @param {string[]} statuses @returns {string}
+ * @param {Check[]} checks @returns {string}
  */
-export const combine = statuses => statuses.includes("maintenance") ? "maintenance" : worst(statuses);
-
-/** @param {Check[]} checks @returns {string} */
-export const statusOf = checks => combine(checks.map(checkStatus));
+export const statusOf = checks => checks.some(c => checkStatus(c) === "maintenance") ? "maintenance" : worst(checks.map(checkStatus));
 
 /** @template T @param {T[]} items @param {(item: T) => string} key @returns {Map<string, T[]>} */
 function group(items, key) {
@@ -170,6 +171,17 @@ export function nodeBadges({ status, instances }) {
 }
 
 /**
+ * Returns a function that calls fn().  The last call is repeated when checks become overdue.
+ * @param {AbortSignal} signal @param {(...args: any[]) => void} fn @returns {(...args: any[]) => void}
+ */
+export function repeatIfOverdue(signal, fn) {
+	let last = () => {};
+
+	addEventListener("overdue", () => last(), { signal });
+	return (...args) => (last = () => fn(...args))();
+}
+
+/**
  * Calls fn() with the critical and warning checks once both are known, and after each change.
  * @param {import("./api.js").FollowOptions} options `every` applies to the critical ones.
  * @param {(index: Index, critical: Check[], warning: Check[]) => void} fn
@@ -177,11 +189,12 @@ export function nodeBadges({ status, instances }) {
 export function followChecks({ every = POLL_MS, ...options }, fn) {
 	/** @type {Record<string, Check[]>} */
 	const got = {};
+	const report = repeatIfOverdue(options.signal, fn);
 
 	for (const status of ["critical", "warning"])
 		follow(path("health", "state", status), checks => {
 			got[status] = checks;
 			if (got.critical && got.warning)
-				fn(indexChecks([...got.critical, ...got.warning]), got.critical, got.warning);
+				report(indexChecks([...got.critical, ...got.warning]), got.critical, got.warning);
 		}, { ...options, params: { stale: "" }, every: status === "critical" ? every : POLL_MS });
 }

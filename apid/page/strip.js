@@ -59,7 +59,7 @@ function day(keys, own, status, count) {
 	if (past === null)
 		return null;
 	const old = past.days.get(keys[0]), end = old?.at(-1);
-	if (old !== undefined && now - end.to <= (end.state === status ? 0 : STEP_MS))
+	if (old !== undefined && !(end.state === "waiting" && status === "critical") && now - end.to <= (end.state === status ? 0 : STEP_MS))
 		return old;
 	const rows = keys.flatMap(k => past.of.get(k) || []).sort((a, b) => a.Index - b.Index);
 	const made = spans(rows, { own, count, status, since: past.since, from: now - DAY_MS, now });

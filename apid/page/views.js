@@ -7,10 +7,10 @@ import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
 import { commonLabels, labelList, labelsOf, ownLabels, showCommon } from "./metadata.js";
 import { CHECKS, checkKey, checkOutput } from "./now.js";
 import { pagedList } from "./paging.js";
-import { followRuns, runOf, showRun, since } from "./past.js";
+import { followHistory, followRuns, runOf, showRun, since } from "./past.js";
 import { instanceKey, showResorts } from "./resorts.js";
 import { isSidecarOf, SUFFIX, withoutSidecars } from "./sidecars.js";
-import { badge, checkStatus, indexChecks, LABELS, nodeBadges, nodeHealth, serviceBadges, serviceHealth, sidecarsOwn,
+import { badge, checkStatus, indexChecks, LABELS, nodeBadges, nodeHealth, repeatIfOverdue, serviceBadges, serviceHealth, sidecarsOwn,
 	STATUSES, statusOf, UNUSABLE } from "./status.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
 import { showTopology } from "./topology.js";
@@ -114,7 +114,7 @@ function service(v, name) {
 		matches: i => [i.Service.ID, i.Node.Node, address(i), ...Object.values(labelsOf(i.Service)).flat()].join(" "),
 		health: i => ({ status: statusOf(i.Checks) }),
 		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, statusOf(i.Checks)), here.node, sidecarsOf(i),
-			ownLabels(i.Service, common), resorted.has(instanceKey(i))],
+			ownLabels(i.Service, common), resorted.has(instanceKey(i)), i.Checks.map(checkStatus)],
 		none: "This service is not registered, or you do not have permission to read it.",
 		columns: [
 			{ name: "Instance", cell: i => [i.Service.ID, el("p", { class: "mono dim" }, address(i)),
@@ -154,7 +154,7 @@ function service(v, name) {
 		rows.redraw();
 		drawHealth();
 	});
-	return follow(path("health", "service", name), now => {
+	return follow(path("health", "service", name), repeatIfOverdue(v.signal, now => {
 		const served = [...new Set(now.map(i => i.Service.Proxy?.DestinationServiceName).filter(Boolean))];
 
 		all = now;
@@ -163,7 +163,7 @@ function service(v, name) {
 		put(owner, served.map(s => notice("info", "This is a proxy of ", el("a", { href: hash("services", s) }, s), ".")));
 		rows.set(all);
 		drawHealth();
-	}, { ...v, params: ANY_SERVER });
+	}), { ...v, params: ANY_SERVER });
 }
 
 function address(i) {
@@ -198,6 +198,7 @@ function node(v, name) {
 	const at = el("div", {}, loading()), day = el("p", { class: "timeline" }), checks = el("div", { class: "card" });
 	const top = heading({ title: name, parents: [["Nodes", "#/nodes"]] });
 	const healthOf = n => nodeHealth(indexChecks(n.Checks), n.Node);
+	const drawDay = () => put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, healthOf(last).status)));
 	let last = null;
 
 	v.main.append(top, at);
@@ -209,9 +210,6 @@ function node(v, name) {
 
 		put(checks, checkList(last.Checks, true), own ? [] : el("p", { class: "dim" }, "To see when these checks ran and " +
 			"how long they took, open the web UI of " + last.Node + " or run \"discoctl checks\" on that node."));
-	}
-	function drawDay() {
-		put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, healthOf(last).status)));
 	}
 	function draw(n) {
 		const meta = Object.entries(n?.Meta || {}).filter(m => m[1] !== "");
@@ -242,7 +240,7 @@ function node(v, name) {
 	followRuns(v, drawChecks);
 	followDays(v, drawDay);
 	onIdentified(v, () => last !== null && draw(last));
-	return follow(path("internal", "ui", "node", name), draw, v);
+	return follow(path("internal", "ui", "node", name), repeatIfOverdue(v.signal, draw), v);
 }
 
 /* ---- checks ---- */
@@ -255,7 +253,7 @@ export async function checks(v) {
 	choice.addEventListener("change", () => v.go("status", choice.value));
 	v.main.append(heading({ title: "Checks" }));
 	const rows = filteredList(v, {
-		noun: "check", columns: CHECKS, key: checkKey, more: since, tools: el("label", { for: "status" }, "Status ", choice),
+		noun: "check", columns: CHECKS, key: c => checkKey(c) + checkStatus(c), more: since, tools: el("label", { for: "status" }, "Status ", choice),
 		matches: c => [c.Name, c.Node, c.ServiceName, c.Output].join(" "),
 		none: "No health checks have this status.",
 	});
@@ -272,9 +270,10 @@ export async function checks(v) {
 			"There are " + count(total, "check") + ". Select a status to load others than the failing ones."));
 	}
 	followRuns(v, rows.redraw);
+	followHistory(v, rows.redraw);
 	await follow(path("health", "state", UNUSABLE.includes(choice.value) ? "critical" : choice.value),
-		(all, partial) => rows.set(all.filter(c => choice.value === "any" || checkStatus(c) === choice.value)
-			.sort((a, b) => order(a) - order(b) || compare(a.Node, b.Node)), partial),
+		repeatIfOverdue(v.signal, (all, partial) => rows.set(all.filter(c => choice.value === "any" || checkStatus(c) === choice.value)
+			.sort((a, b) => order(a) - order(b) || compare(a.Node, b.Node)), partial)),
 		{ ...v, params: ANY_SERVER });
 }
 

@@ -198,6 +198,31 @@ def failure_beside_deploy():
     look("the overview")
 
 
+def silent_failure():
+    """The catalog cannot tell this failure from a new check, so only its age does."""
+    def set_clock(minutes):
+        b.js("Date.now = () => new Date().getTime() + arguments[0] * 60000", minutes)
+
+    register("n8", "quiet-1", WAITING)
+    register("n8", "quiet-2")
+    for view, selector, words in (
+            ("now", "#critical", "1 of 2 failing"), ("services", "main", "1 of 2 failing"),
+            ("services/quiet", "main", FAILING), ("nodes/n8", "main", FAILING),
+            ("checks?filter=n8", "main", FAILING)):
+        def shown(where):
+            return [word for name, found, _ in rows(where) for word in found
+                    if name in ("quiet", "quiet-1", "probe")]
+
+        go(view)
+        told.within(f"a new check waits in {view}", lambda: WAITING in str(shown("main")), b.text)
+        set_clock(6)
+        equal(f"after five minutes it fails in {view}", lambda: (
+            words in shown(selector), [r for r in rows() if WAITING in str(r) and "quiet" in r[0]]),
+            (True, []))
+        set_clock(0)
+    api("PUT", "catalog/deregister", {"Node": "n8"})
+
+
 # ---- random states ----
 
 def check_of(node, service, state):
@@ -478,6 +503,7 @@ try:
         sign_in(secret)
         deploy(who)
     failure_beside_deploy()
+    silent_failure()
     long_list()
     role = edit_role()
     holder = api("PUT", "acl/token", {"Description": "an auditor", "Roles": [{"ID": role["ID"]}]})
