@@ -38,7 +38,7 @@ BY_CHANCE = """memberlist.degraded.probe memberlist.health.score serf.member.fla
     serf.member.update raft.state.follower process_max_fds process_start_time_seconds
     process_virtual_memory_bytes"""
 # docs/reference/metrics.md lists these differences.
-ONLY_DISCO = {"http.answers", "http.METHOD.PATH"}
+ONLY_DISCO = {"dns.last_resort", "http.answers", "http.METHOD.PATH"}
 ONLY_CONSULS_LABELS = {"client.rpc.failed": {"server"}}
 
 
