@@ -3,6 +3,7 @@
 # after tests/cluster.sh and tests/fault/lib.sh.
 
 # The journal of removed rows gets 1/128 of this, so that a few keys can displace all rows.
+# shellcheck disable=SC2034 # tests/cluster.sh reads it.
 SERVER_CONFIG='{ "limits": { "stream_memory": 16777216 } }'
 
 # start_host NODE [OPTION...]: replaces that of cluster.sh.  The first call gives all hosts one
