@@ -12,7 +12,8 @@ from driver import Failure, Refused, awaited, shell  # type: ignore[import]
 
 WAVE_ROUNDS = 10
 WAVE_REGISTRATIONS = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
-WARM_UP_WAVES = 3
+# The servers' heaps grow by about 1.6 MB during these, until their tables reach their peak size.
+WARM_UP_WAVES = 100
 STRETCHES = 8
 # Student's t for 95% confidence and STRETCHES - 1 degrees of freedom.
 T_95 = 2.365
