@@ -110,6 +110,8 @@ def serve(sock, habit):
             seen ^= {lost}
         if habit == "old" and query[11]:
             continue                    # it drops queries with EDNS
+        if habit == "router" and name.startswith("lost"):
+            continue
         if habit == "old" and name.startswith("many."):
             sock.sendto(query[:2] + b"\x83\x80" + query[4:], peer)     # truncated
         elif habit == "looping":
