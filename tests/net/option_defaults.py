@@ -86,6 +86,10 @@ def tokens():
     errors = expect("token", "option" if LATER else "variable-file", "-token=option", **file)
     told(("CONSUL_HTTP_TOKEN_FILE overrides -token" in errors) == (OWN and not LATER),
          f"{FLAVOR}: only discoctl warns, and only of an ignored -token", errors)
+    errors = subprocess.run([PROGRAM, "connect", "envoy", "-bootstrap", "-proxy-id=web",
+                             "-token=option"], env=file, text=True, capture_output=True,
+                            timeout=DEADLINE_S).stderr
+    told("overrides" not in errors, f"{FLAVOR}: connect envoy does not warn", errors)
 
 
 def certificates():
