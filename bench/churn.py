@@ -12,7 +12,7 @@ from driver import Failure, Refused, awaited, shell  # type: ignore[import]
 
 WAVE_ROUNDS = 10
 WAVE_REGISTRATIONS = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
-# The servers' heaps grow by about 1.6 MB during these, until their tables reach their peak size.
+# During these, the array of the Raft window reaches its peak size, which adds 1.6 MB.
 WARM_UP_WAVES = 100
 STRETCHES = 8
 # Student's t for 95% confidence and STRETCHES - 1 degrees of freedom.
