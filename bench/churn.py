@@ -12,8 +12,9 @@ from driver import Failure, Refused, awaited, shell  # type: ignore[import]
 
 WAVE_ROUNDS = 10
 WAVE_REGISTRATIONS = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
-# During these, the array of the Raft window reaches its peak size, which adds 1.6 MB.
-WARM_UP_WAVES = 100
+# Each server leads for so many waves.  Its heap grows once by 0.4 MB when it first signs
+# certificates, and by 1.6 MB when the array of the Raft window reaches its peak size.
+WARM_UP_WAVES = 34
 STRETCHES = 8
 # Student's t for 95% confidence and STRETCHES - 1 degrees of freedom.
 T_95 = 2.365
@@ -60,6 +61,14 @@ def fill_caches() -> None:
         awaited(host.get, "agent/connect/ca/leaf/" + name, load.ADMIN)
 
 
+def make_leader(server: load.Node) -> None:
+    """Raises an error until the server leads."""
+    for peer in server.get("operator/raft/configuration", load.ADMIN)["Servers"]:
+        if peer["Node"] == server.name and not peer["Leader"]:
+            server.put("operator/raft/transfer-leader?id=" + peer["ID"], load.ADMIN, None, "POST")
+            raise load.NotYet("%s does not lead" % server)
+
+
 def report(registrations: int, kb: dict[Daemon, float]) -> None:
     programs = sorted({daemon[0] for daemon in kb})
     shell("say", "%d registrations, kB on each host: %s" % (registrations, "; ".join(
@@ -71,9 +80,16 @@ def soak(waves: int) -> list[dict[Daemon, float]]:
     """Returns the live heaps in kB, at the start and after each stretch of so many waves."""
     samples: list[dict[Daemon, float]] = []
     numbers = itertools.count()
-    for stretch, length in enumerate([WARM_UP_WAVES] + STRETCHES * [waves]):
-        for _ in range(length):
+
+    def run_waves(count: int) -> None:
+        for _ in range(count):
             load.run_wave(load.KINDS, list(itertools.islice(numbers, WAVE_ROUNDS)))
+
+    for server in load.SERVERS:
+        awaited(make_leader, server)
+        run_waves(WARM_UP_WAVES)
+    for stretch in range(STRETCHES + 1):
+        run_waves(waves if stretch > 0 else 0)
         come_to_rest(STEPS_S)
         time.sleep(SETTLE_S)
         samples.append({daemon: counters[0] / 1000 for daemon, counters in read_counters().items()})
