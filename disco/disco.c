@@ -85,6 +85,9 @@ main(int argc, char **argv)
 	if (argc < 1)
 		return 1;
 	name = basename(argv[0]);
+	/* Further workers are started as dnsd.2 and so on. */
+	if (strncmp(name, "dnsd.", strlen("dnsd.")) == 0)
+		name = "dnsd";
 	/* Otherwise ps would show "exe" for a daemon; see program_path(). */
 	(void)prctl(PR_SET_NAME, name, 0, 0, 0);
 	program_set_static(disco_libraries);
