@@ -12,8 +12,8 @@ from driver import Failure, Refused, awaited, shell  # type: ignore[import]
 
 WAVE_ROUNDS = 10
 WAVE_REGISTRATIONS = WAVE_ROUNDS * load.ROUND_REGISTRATIONS
-# Each server leads for so many waves.  Its heap grows once by 0.4 MB when it first signs
-# certificates, and by 1.6 MB when the array of the Raft window reaches its peak size.
+# Each server is the leader for so many waves.  Its heap grows once when it first signs a
+# certificate, and again when the array of the Raft window reaches its peak size.
 WARM_UP_WAVES = 34
 STRETCHES = 8
 # Student's t for 95% confidence and STRETCHES - 1 degrees of freedom.
@@ -62,11 +62,11 @@ def fill_caches() -> None:
 
 
 def make_leader(server: load.Node) -> None:
-    """Raises an error until the server leads."""
+    """Raises an error until the server is the leader."""
     for peer in server.get("operator/raft/configuration", load.ADMIN)["Servers"]:
         if peer["Node"] == server.name and not peer["Leader"]:
             server.put("operator/raft/transfer-leader?id=" + peer["ID"], load.ADMIN, None, "POST")
-            raise load.NotYet("%s does not lead" % server)
+            raise load.NotYet("%s is not the leader" % server)
 
 
 def report(registrations: int, kb: dict[Daemon, float]) -> None:
