@@ -222,6 +222,7 @@ remember(struct pool *p, enum serf_event ev, const struct serf_member *m)
 {
 	struct sockaddr_storage	ss;
 	char			addr[ADDR_TEXT_MAX];
+	size_t			known = snapshot_count(p->snapshot);
 
 	if (ev == SERF_JOINED || ev == SERF_UPDATED) {
 		if (m->status == MEMBER_ALIVE &&
@@ -230,6 +231,12 @@ remember(struct pool *p, enum serf_event ev, const struct serf_member *m)
 			    addr_text(&ss, addr, sizeof(addr)));
 	} else if (ev != SERF_LEAVES)
 		snapshot_gone(p->snapshot, ident_name(m->id));
+	/*
+	 * The first other member is written at once.  Without it, a restarted
+	 * gossipd reports an empty pool, and that member loses its sessions.
+	 */
+	if (known == 1 && snapshot_count(p->snapshot) > 1)
+		ev_timer_set(p->snapshot_timer, 0);
 }
 
 static void
