@@ -456,7 +456,7 @@ window	(leadership lost while committing log|node is not the leader)	a Consul le
 window	raft: no connection to server	disco's servers, about the one that is down
 window	cannot send the network coordinate	there is no leader
 window	anti-entropy: failed to sync remote state: rpc error	the same
-window	rpcd: server .*: cannot connect: .*connection refused	the one that was killed, until gossip knows
+window	rpcd: server .*: cannot connect: .*connection (refused|reset by peer)	the one that was killed, until gossip knows
 window	rpcd: server .* (does not respond|has no leader); using server	the one that was killed or is leaving
 window	suspect -> failed	the one that was killed
 window	lost the link to discod; stopping	the children of the one that was killed, if they live to see it
