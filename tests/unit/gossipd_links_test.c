@@ -111,6 +111,13 @@ stop_when_read(void *arg)
 		ev_stop(g.ev);
 }
 
+/* These tests keep no files. */
+static void
+ignore_timer(void *arg)
+{
+	(void)arg;
+}
+
 static void
 init(enum proc peer)
 {
@@ -131,6 +138,7 @@ init(enum proc peer)
 	p->idents = idents_new();
 	p->serf = serf_new(&serf_conf_lan, p->idents, &pool_serf_ops, p, 5);
 	p->snapshot = snapshot_new();
+	p->snapshot_timer = ev_timer_new(g.ev, ignore_timer, NULL);
 	serf_start(p->serf, gossipd_now(), span_str("n0"), &self,
 	    span_of("\xff\x80", 2), vsn);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
@@ -148,6 +156,7 @@ clear(void)
 	methods_stop(&g);
 	serf_free(g.lan.serf);
 	snapshot_free(g.lan.snapshot);
+	ev_timer_free(g.lan.snapshot_timer);
 	idents_free(g.lan.idents);
 	ev_free(g.ev);
 }
