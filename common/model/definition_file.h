@@ -23,4 +23,10 @@ bool service_def_read(struct json *, const char *path, struct service_def *,
 bool check_def_read(struct json *, const char *path, struct check_def *,
     def_wrong_fn *, void *arg);
 
+/*
+ * Returns true for the name of a hidden file that an editor, macOS or the
+ * playbook in ansible/ leaves beside the real files.
+ */
+bool def_file_is_of_tool(const char *name);
+
 #endif
