@@ -20,7 +20,7 @@
 static struct gossipd	g;
 static struct ipc	*ours, *theirs;
 static enum proc	 other;	/* at the other end */
-static struct { unsigned events, members, lists; } got;
+static struct { unsigned events, members, lists, writes; } got;
 static struct calls	*calls;	/* of the other end, or NULL */
 
 /* The process around the pools: it has one link. */
@@ -113,9 +113,10 @@ stop_when_read(void *arg)
 
 /* These tests keep no files. */
 static void
-ignore_timer(void *arg)
+count_write(void *arg)
 {
 	(void)arg;
+	got.writes++;
 }
 
 static void
@@ -138,7 +139,7 @@ init(enum proc peer)
 	p->idents = idents_new();
 	p->serf = serf_new(&serf_conf_lan, p->idents, &pool_serf_ops, p, 5);
 	p->snapshot = snapshot_new();
-	p->snapshot_timer = ev_timer_new(g.ev, ignore_timer, NULL);
+	p->snapshot_timer = ev_timer_new(g.ev, count_write, NULL);
 	serf_start(p->serf, gossipd_now(), span_str("n0"), &self,
 	    span_of("\xff\x80", 2), vsn);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
@@ -399,7 +400,29 @@ START_TEST(an_early_lookup_failure_does_not_end_a_join)
 }
 END_TEST
 
+/* Otherwise a crash leaves an empty pool, which ends that member's sessions. */
+START_TEST(only_the_first_other_member_is_written_to_the_snapshot_at_once)
+{
+	init(PROC_CATALOGD);
+	ck_assert_uint_eq(snapshot_count(g.lan.snapshot), 1);
+	ck_assert(!ev_timer_pending(g.lan.snapshot_timer));
+	/* This stands for the delayed write that pool_turn() schedules. */
+	ev_timer_set(g.lan.snapshot_timer, UNIT_HANG_MS);
+	add_members(1);
+	ck_assert_uint_eq(snapshot_count(g.lan.snapshot), 2);
+	/* The loop runs timers in the order of their deadlines. */
+	(void)unit_loop(g.ev, 1);
+	ck_assert_uint_eq(got.writes, 1);
+
+	add_members(2);
+	ck_assert_uint_eq(snapshot_count(g.lan.snapshot), 3);
+	ck_assert(!ev_timer_pending(g.lan.snapshot_timer));
+	clear();
+}
+END_TEST
+
 UNIT_MAIN("gossipd_links",
+    only_the_first_other_member_is_written_to_the_snapshot_at_once,
     an_early_lookup_failure_does_not_end_a_join,
     a_daemon_that_stands_still_costs_a_few_megabytes,
     a_change_during_a_long_list_does_not_repeat_the_list,
