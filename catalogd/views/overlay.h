@@ -60,7 +60,12 @@ bool overlay_concerns(const struct overlay *, const char *service);
 bool overlay_knows(const struct overlay *, enum view_kind, const char *name);
 /*
  * Servers with a leader have said `now` of a service, after `before`: marks the
- * notes that this overtakes.  Without `before` that is all of them.
+ * notes that this overtakes.
+ *
+ * Without `before`, nothing shows whether a note or the response is newer.  A
+ * live member's report of a failure or a removal then stays, because the member
+ * may be unable to reach the servers.  If that note is outdated, it lasts until
+ * its withdrawal arrives, at the latest with a state exchange.
  */
 void overlay_overtake(const struct overlay *, const char *service,
     const struct msg_view *before, const struct msg_view *now);

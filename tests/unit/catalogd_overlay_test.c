@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "common/base/rng.h"
 #include "tests/unit/catalogd_views_bench.h"
 
 /* ---- without servers ---- */
@@ -621,20 +623,37 @@ START_TEST(server_that_is_back_overtakes_a_note_with_its_second_word)
 }
 END_TEST
 
-START_TEST(first_answer_is_later_than_any_note)
+START_TEST(first_answer_overrides_all_notes_but_a_live_member_s_failure)
 {
+	static const struct {
+		enum member_status	 author;
+		unsigned		 note;
+		const char		*servers;
+		unsigned		 want;
+	} t[] = {
+		{ MEMBER_ALIVE, VIEW_CRITICAL, "passing", VIEW_CRITICAL },
+		{ MEMBER_ALIVE, VIEW_WARNING, "passing", VIEW_WARNING },
+		{ MEMBER_ALIVE, VIEW_PASSING, "critical", VIEW_CRITICAL },
+		{ MEMBER_ALIVE, VIEW_WARNING, "critical", VIEW_CRITICAL },
+		{ MEMBER_FAILED, VIEW_CRITICAL, "passing", VIEW_PASSING },
+		{ MEMBER_NONE, VIEW_CRITICAL, "passing", VIEW_PASSING },
+	};
 	struct bench	b;
 
-	bench_setup(&b);
-	b.n1 = MEMBER_ALIVE;
-	say(&b, "n1", "web1", 80, VIEW_CRITICAL);
-	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
-	servers_say(&b, "passing", "passing");
-	ck_assert_uint_eq(health_of_n1(&b), VIEW_PASSING);
-	/* Without servers the agent's word is the best that there is. */
-	lose_servers(&b);
-	ck_assert_uint_eq(health_of_n1(&b), VIEW_CRITICAL);
-	bench_teardown(&b);
+	for (size_t i = 0; i < NELEM(t); i++) {
+		bench_setup(&b);
+		b.n1 = t[i].author;
+		say(&b, "n1", "web1", 80, t[i].note);
+		views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
+		servers_say(&b, t[i].servers, "passing");
+		ck_assert_uint_eq(health_of_n1(&b), t[i].want);
+		/* Without servers, every note of a live member counts. */
+		b.n1 = MEMBER_ALIVE;
+		if (t[i].want != t[i].note)
+			lose_servers(&b);
+		ck_assert_uint_eq(health_of_n1(&b), t[i].note);
+		bench_teardown(&b);
+	}
 }
 END_TEST
 
@@ -741,6 +760,178 @@ START_TEST(end_is_understood_as_older_agents_say_it)
 }
 END_TEST
 
+/* ---- lost and late notes, at random ---- */
+
+#define EXCHANGE_STEPS	30	/* between two state exchanges of gossip */
+
+enum fact { NO_NOTE, HEALTHY, FAILED, REMOVED };
+
+/* One instance, as its agent, the servers and the host under test know it. */
+struct world {
+	struct bench	 b;
+	struct rng	 rng;
+	enum fact	 truth, catalog, published, heard;
+	bool		 blocked;	/* The agent reaches no server. */
+	bool		 other_warns;	/* another instance of the service */
+	bool		 following;	/* The host follows the name. */
+	/* The history since the host heard its present note. */
+	bool		 catalog_changed;
+	bool		 saw_change;	/* It followed the name at that time. */
+	bool		 saw_first;	/* It got a first answer. */
+};
+
+static void
+world_answer(struct world *w)
+{
+	struct indexed_check_service_nodes	 a = { .index = w->b.now };
+
+	if (!w->following)
+		return;
+	if (w->catalog != REMOVED)
+		bench_instance(&a, "n1",
+		    w->catalog == HEALTHY ? "passing" : "critical");
+	bench_instance(&a, "n2", w->other_warns ? "warning" : "passing");
+	views_run(w->b.vs, w->b.now += 1000);
+	bench_list(&w->b, &a);
+	views_run(w->b.vs, w->b.now += 1000);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+}
+
+static void
+world_hear(struct world *w)
+{
+	if (w->heard == w->published)
+		return;
+	w->heard = w->published;
+	w->catalog_changed = w->saw_change = w->saw_first = false;
+	say(&w->b, "n1", w->heard == NO_NOTE ? NULL : "web1",
+	    w->heard == REMOVED ? 0 : 80,
+	    w->heard == FAILED ? VIEW_CRITICAL : VIEW_PASSING);
+}
+
+/* The agent gossips what it cannot sync, and withdraws it afterwards. */
+static void
+world_sync(struct world *w)
+{
+	if (w->blocked) {
+		if (w->truth != w->catalog || w->published != NO_NOTE)
+			w->published = w->truth;
+		return;
+	}
+	w->published = NO_NOTE;
+	if (w->catalog == w->truth)
+		return;
+	w->catalog = w->truth;
+	w->catalog_changed = true;
+	w->saw_change |= w->following;
+	world_answer(w);
+}
+
+static void
+world_toggle_name(struct world *w)
+{
+	w->following = !w->following;
+	if (!w->following) {
+		views_unwatch(w->b.vs, 0, VIEW_SERVICE, "web", NULL);
+		return;
+	}
+	views_watch(w->b.vs, 0, VIEW_SERVICE, "web", NULL);
+	w->saw_first = true;
+	world_answer(w);
+}
+
+/* Of 40 steps, gossip arrives in as many as its quality. */
+static void
+world_step(struct world *w, unsigned step, unsigned quality)
+{
+	switch (rng_below(&w->rng, 16)) {
+	case 0:
+		w->truth = rng_below(&w->rng, 2) == 0 ? FAILED : REMOVED;
+		break;
+	case 1:
+		w->truth = HEALTHY;
+		break;
+	case 2:
+		w->blocked = !w->blocked;
+		break;
+	case 3:
+		w->other_warns = !w->other_warns;
+		world_answer(w);
+		break;
+	case 4:
+		world_toggle_name(w);
+		break;
+	}
+	world_sync(w);
+	if (step % EXCHANGE_STEPS == 0 || rng_below(&w->rng, 40) < quality)
+		world_hear(w);
+}
+
+static bool
+world_in_dns(const struct world *w)
+{
+	const struct view_entry	*e = &w->b.last.entries.item[0];
+
+	return strcmp(e->node, "n1") == 0 && e->health != VIEW_CRITICAL;
+}
+
+struct tally {
+	unsigned	kept;		/* failures that outlasted a first answer */
+	unsigned	longest;	/* absence of a healthy instance */
+	unsigned	longest_old;	/* if first answers override all notes */
+};
+
+static void
+world_run(uint64_t seed, struct tally *t)
+{
+	struct world	w = { .truth = HEALTHY, .catalog = HEALTHY };
+	unsigned	absent = 0, absent_old = 0;
+	bool		reported, healthy;
+
+	bench_setup(&w.b);
+	w.b.n1 = MEMBER_ALIVE;
+	rng_seed(&w.rng, seed);
+	for (unsigned step = 1; step <= 1000; step++) {
+		world_step(&w, step, (unsigned)(seed % 3 * 10));
+		reported = w.following && w.heard >= FAILED && !w.saw_change;
+		healthy = w.following && w.truth == HEALTHY &&
+		    w.catalog == HEALTHY;
+		if (reported && !w.catalog_changed && w.catalog == HEALTHY) {
+			ck_assert_msg(!world_in_dns(&w), "seed %llu, step %u: "
+			    "DNS has a dead instance", (unsigned long long)seed,
+			    step);
+			t->kept += w.saw_first;
+		}
+		absent = healthy && !world_in_dns(&w) ? absent + 1 : 0;
+		ck_assert_msg(absent == 0 || reported, "seed %llu, step %u: "
+		    "DNS lacks a healthy instance", (unsigned long long)seed,
+		    step);
+		absent_old = healthy && reported && !w.saw_first ?
+		    absent_old + 1 : 0;
+		t->longest = MAX(t->longest, absent);
+		t->longest_old = MAX(t->longest_old, absent_old);
+	}
+	bench_teardown(&w.b);
+}
+
+/*
+ * A reported failure stays out of DNS, whenever the host first looks the name
+ * up.  A healthy instance is absent only while the withdrawal is missing and the
+ * host has seen no change of the instance.  The longest such absence is the same
+ * as if first answers overrode all notes: the time to the next state exchange.
+ */
+START_TEST(lost_and_late_notes_hide_a_healthy_instance_no_longer)
+{
+	struct tally	t = { 0 };
+
+	for (uint64_t seed = 1; seed <= 600; seed++)
+		world_run(seed, &t);
+	ck_assert_uint_gt(t.kept, 1000);
+	ck_assert_uint_lt(t.longest, EXCHANGE_STEPS);
+	ck_assert_uint_eq(t.longest, t.longest_old);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_overlay",
     view_is_corrected_as_a_leader_would_do_it,
     health_without_the_node_s_own_is_kept,
@@ -758,10 +949,11 @@ UNIT_MAIN("catalogd_overlay",
     node_that_came_later_has_the_address_of_gossip,
     note_holds_until_servers_say_something_new_of_its_instance,
     server_that_is_back_overtakes_a_note_with_its_second_word,
-    first_answer_is_later_than_any_note,
+    first_answer_overrides_all_notes_but_a_live_member_s_failure,
     view_that_comes_back_late_is_not_taken,
     instance_of_a_note_dies_with_its_author,
     notes_neither_add_nor_move_what_servers_guard,
     notes_show_no_node_that_dns_may_not_read,
     notes_count_for_nothing_when_that_is_turned_off,
-    end_is_understood_as_older_agents_say_it)
+    end_is_understood_as_older_agents_say_it,
+    lost_and_late_notes_hide_a_healthy_instance_no_longer)
