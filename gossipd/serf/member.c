@@ -59,6 +59,8 @@ set_identity(struct serf *s, struct serf_member *m, struct ident *id)
 	ident_unref(s->idents, before);
 	(void)tag_get(ident_meta(id), "id", &node_id);
 	node_ids_set(&s->node_ids, id->num, node_id);
+	if (serf_notes_unsupported(m))
+		serf_notes_forget(s, m);
 }
 
 static void
@@ -88,8 +90,7 @@ member_erase(struct serf *s, struct serf_member *m)
 	s->ops.member(s->arg, SERF_REAPED, m);
 	serf_coord_forget(s, m->id->num);
 	reach_forget(s->swim, m->id->num);
-	if (s->notes != NULL)
-		notes_forget(s->notes, ident_name_span(m->id));
+	serf_notes_forget(s, m);
 	node_ids_set(&s->node_ids, m->id->num, span_of(NULL, 0));
 	ident_unref(s->idents, m->id);
 	memset(m, 0, sizeof(*m));

@@ -451,13 +451,17 @@ author_free(struct notes *ns, struct author *a)
 	free(a);
 }
 
-void
+bool
 notes_forget(struct notes *ns, struct span name)
 {
 	struct author	*a = author_find(ns, name);
+	bool		 had_notes;
 
-	if (a != NULL && a != ns->self)
-		author_free(ns, a);
+	if (a == NULL || a == ns->self)
+		return false;
+	had_notes = a->n > 0;
+	author_free(ns, a);
+	return had_notes;
 }
 
 struct notes *

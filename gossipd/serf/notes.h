@@ -64,7 +64,7 @@ void notes_read(struct notes *, struct span, bool (*accept)(struct span author,
 void notes_of(const struct notes *, struct span author, note_fn *, void *arg);
 void notes_authors(const struct notes *, void (*)(struct span author,
     void *arg), void *arg);
-/* The member is forgotten. */
-void notes_forget(struct notes *, struct span author);
+/* Drops an author.  Returns true if it had notes. */
+bool notes_forget(struct notes *, struct span author);
 
 #endif

@@ -10,10 +10,14 @@
  * All agents together may send about NOTES_PER_S queries a second.  What
  * changes again before its turn is said once, as it is then.
  */
+#include <string.h>
+
 #include "common/base/duration.h"
 #include "gossipd/serf/serf_int.h"
 
 #define NOTES_QUERY	"_disco_notes"
+#define BUILD_TAG	"build"
+#define BUILD_MARK	"disco"
 #define SAY_MAX		(NOTE_MAX + 100)	/* of a query's 1,024 bytes */
 #define GAP_NS		(200 * NS_PER_MS)	/* between two of ours */
 #define NOTES_PER_S	50
@@ -44,7 +48,7 @@ void
 serf_notes_tick(struct serf *s)
 {
 	const struct serf_tag_filter	 ours = {
-		span_str("build"), span_str("disco")
+		span_str(BUILD_TAG), span_str(BUILD_MARK)
 	};
 	struct serf_question		 ask = {
 		.name = span_str(NOTES_QUERY), .tags = &ours, .ntags = 1,
@@ -72,12 +76,32 @@ serf_notes_next(const struct serf *s)
 
 /* ---- others' ---- */
 
+bool
+serf_notes_unsupported(const struct serf_member *m)
+{
+	struct span	build;
+
+	return tag_get(ident_meta(m->id), BUILD_TAG, &build) && (build.n == 0 ||
+	    memmem(build.p, build.n, BUILD_MARK, strlen(BUILD_MARK)) == NULL);
+}
+
+void
+serf_notes_forget(struct serf *s, const struct serf_member *m)
+{
+	struct span	author = ident_name_span(m->id);
+
+	if (s->notes != NULL && notes_forget(s->notes, author))
+		s->ops.notes(s->arg, author);
+}
+
 /* Without the pool's key nobody says anything in the name of a member. */
 static bool
 is_heard(const struct serf *s, struct span author)
 {
-	return s->notes != NULL && serf_is_sealed(s) &&
-	    serf_member_find(s, author) != NULL;
+	const struct serf_member	*m = serf_member_find(s, author);
+
+	return s->notes != NULL && serf_is_sealed(s) && m != NULL &&
+	    !serf_notes_unsupported(m);
 }
 
 bool

@@ -177,5 +177,12 @@ uint64_t serf_notes_next(const struct serf *);
 bool serf_notes_query(struct serf *, const struct sf_query *);
 /* Takes over what a push/pull has of them. */
 void serf_notes_merge(struct serf *, struct span all);
+/*
+ * Returns true if the member runs Consul.  It would never withdraw the notes
+ * that disco has published under its name.
+ */
+bool serf_notes_unsupported(const struct serf_member *);
+/* Drops the member's notes, and reports that as a change. */
+void serf_notes_forget(struct serf *, const struct serf_member *);
 
 #endif

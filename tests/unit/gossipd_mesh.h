@@ -36,6 +36,7 @@ struct peer {
 	bool		 up, deaf_udp, no_tcp;
 	unsigned	 events[SERF_REAPED + 1];
 	unsigned	 user_events, left, sent, refused;
+	bool		 consul;	/* It knows no notes. */
 	unsigned	 heard;		/* notes of others that changed */
 	char		 last_note[512];
 	char		 notes[32768];	/* all that fit, a line each */
@@ -265,11 +266,14 @@ mesh_start(struct mesh *m, struct peer *x)
 	x->up = true;
 	if (x->id != NULL)
 		strmap_put(&tags, "id", x->id);
+	if (x->consul)
+		strmap_put(&tags, "build", "1.8.7:");
 	wb_init(&meta, 0);
 	tags_encode(&tags, &meta);
 	serf_start(x->serf, m->now, span_str(x->name), &x->addr,
 	    span_of(meta.p, meta.len), consul_vsn);
-	serf_notes_start(x->serf, m->now / NS_PER_MS);
+	if (!x->consul)
+		serf_notes_start(x->serf, m->now / NS_PER_MS);
 	strmap_clear(&tags);
 	wb_free(&meta);
 	return x;

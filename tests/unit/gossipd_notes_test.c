@@ -143,6 +143,57 @@ START_TEST(that_an_earlier_life_is_void_is_passed_on)
 }
 END_TEST
 
+/* Consul cannot withdraw them, and another member may still pass them on. */
+START_TEST(notes_end_when_their_author_returns_as_consul)
+{
+	struct mesh	 m;
+	struct peer	*x;
+
+	mesh_cluster(&m, 3);
+	x = &m.node[2];
+	say(x, "web=down");
+	mesh_run(&m, 1000);
+	knows(&m.node[0], x, "web=down");
+	mesh_stop(x);
+	x->consul = true;
+	m.node[0].heard = 0;
+	(void)mesh_start(&m, x);
+	for (int i = 0; i < 3; i++)
+		m.cut[1][i] = m.cut[i][1] = true;
+	ck_assert_ptr_null(mesh_exchange(x, &m.node[0], true));
+	mesh_run(&m, 5000);
+	knows(&m.node[0], x, "");
+	ck_assert_uint_eq(m.node[0].heard, 1);
+	knows(&m.node[1], x, "web=down");
+	memset(m.cut, 0, sizeof(m.cut));
+	ck_assert_ptr_null(mesh_exchange(&m.node[1], &m.node[0], false));
+	knows(&m.node[0], x, "");
+	knows(&m.node[1], x, "");
+	mesh_free(&m);
+}
+END_TEST
+
+START_TEST(notes_of_a_reaped_member_are_reported_as_withdrawn)
+{
+	struct mesh	 m;
+	struct peer	*x;
+
+	mesh_cluster(&m, 3);
+	x = &m.node[2];
+	say(x, "web=down");
+	mesh_run(&m, 1000);
+	mesh_stop(x);
+	mesh_run(&m, 60000);
+	m.node[0].heard = 0;
+	ck_assert_int_eq(serf_force_leave(m.node[0].serf, m.now,
+	    span_str(x->name), true), 0);
+	mesh_run(&m, 60000);
+	knows(&m.node[0], x, "");
+	ck_assert_uint_eq(m.node[0].heard, 1);
+	mesh_free(&m);
+}
+END_TEST
+
 START_TEST(old_words_do_not_come_back)
 {
 	struct notes	*a = notes_new(), *b = notes_new();
@@ -266,6 +317,8 @@ UNIT_MAIN("gossipd_notes",
     who_comes_later_or_was_cut_off_is_told,
     another_life_makes_the_notes_of_the_last_void,
     that_an_earlier_life_is_void_is_passed_on,
+    notes_end_when_their_author_returns_as_consul,
+    notes_of_a_reaped_member_are_reported_as_withdrawn,
     old_words_do_not_come_back,
     notes_are_bounded_and_said_in_pieces,
     without_the_key_nobody_is_believed)
