@@ -45,6 +45,7 @@ struct work {
 	uint64_t	  end;
 	size_t		  timed;	/* done, when now() was last called */
 	bool		  late;
+	bool		  fills;	/* A missing string counts as empty. */
 };
 
 struct filter {
@@ -535,6 +536,7 @@ static bool
 follow(struct work *w, const struct filter_node *m, size_t at,
     enum schema_kind kind, struct schema *sub, const void *p)
 {
+	static const char *const	 empty = "";
 	const struct schema_field	*f;
 	const struct any_vec		*v = p;
 	size_t				 i;
@@ -555,6 +557,8 @@ follow(struct work *w, const struct filter_node *m, size_t at,
 	else if (kinds[kind].shape == SHAPE_MAP) {
 		count_search(w, v, m->path.item[at]);
 		p = map_value(kind, sub, p, m->path.item[at]);
+		if (p == NULL && w->fills && kinds[kind].elem == K_STR)
+			p = &empty;
 		if (p != NULL)
 			return follow(w, m, at + 1, kinds[kind].elem, sub, p);
 	}
@@ -595,6 +599,19 @@ bool
 filter_match(const struct filter *f, const void *row)
 {
 	return node_matches(f, f->root, row);
+}
+
+bool
+filter_grants(const struct filter *f, const void *row)
+{
+	bool	yes;
+
+	if (!filter_match(f, row))
+		return false;
+	f->work->fills = true;
+	yes = filter_match(f, row);
+	f->work->fills = false;
+	return yes;
 }
 
 bool

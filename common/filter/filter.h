@@ -30,6 +30,12 @@ struct filter *filter_new(struct schema *, const char *text, char **why);
 void filter_free(struct filter *);		/* NULL is fine */
 bool filter_match(const struct filter *, const void *row);
 /*
+ * Use this instead where a match grants access.  For filter_match(), as in
+ * Consul, a key that a map lacks matches every pattern and differs from "".
+ * Here the row must also match when such a key counts as an empty string.
+ */
+bool filter_grants(const struct filter *, const void *row);
+/*
  * Call filter_begin() before matching rows one by one.  It allows that many
  * comparisons (0: any number), and returns false if the rows will need more.
  * Each element of a list counts.  Afterwards, filter_ran_out() returns true if

@@ -318,7 +318,7 @@ binding_selects(const char *selector, struct schema *schema, const void *fields)
 		return false;
 	}
 	/* One that ran out of work has decided nothing. */
-	yes = filter_begin(f, 1, 0) && filter_match(f, fields) &&
+	yes = filter_begin(f, 1, 0) && filter_grants(f, fields) &&
 	    !filter_ran_out(f);
 	filter_free(f);
 	return yes;
