@@ -1,6 +1,7 @@
 /*
  * The text of a policy into rules.  See acl.h.
  */
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,8 @@ struct reader {
 	struct said	*said;
 	size_t		 n;
 	char		*why;
+	const char	*repeated;	/* the first field that gets two values */
+	unsigned	 repeated_line;	/* the line of its second value, or 0 */
 };
 
 static bool
@@ -176,14 +179,19 @@ read_text(struct reader *r, const struct text_node *m,
 {
 	enum text_type	 type = m->tok.type;
 	size_t		 len;
+	char		*old = *text;
 
 	if (!is_word(key, field))
 		return true;
 	if (m->kind != TEXT_LITERAL || type == TEXT_BOOL || type == TEXT_FLOAT)
 		return refuse(r, inside(m), "%s: unknown type for string %s",
 		    path, type_of(m));
-	free(*text);
 	*text = text_value(&m->tok, &len);
+	if (r->repeated == NULL && !str_empty(old) && strcmp(old, *text) != 0) {
+		r->repeated = field;
+		r->repeated_line = key->line;
+	}
+	free(old);
 	return true;
 }
 
@@ -629,6 +637,34 @@ has_namespace(const char *text)
 	return found;
 }
 
+/* Warns of the first attribute that is repeated with another value. */
+static void
+warn_of_repeats(char **warning, const char *text, enum acl_syntax syntax)
+{
+	struct reader	 r = { 0 };
+	struct text	 t;
+	char		*mesh = NULL, line[32] = "", more[192];
+
+	if (text_parse(&t, text, strlen(text), &r.why) == 0) {
+		if (read_all(&r, t.root, syntax) && syntax != ACL_SYNTAX_OLD)
+			(void)read_field(&r, t.root, "mesh", "root.mesh", &mesh);
+		text_clear(&t);
+	}
+	if (r.repeated_line > 0)
+		(void)snprintf(line, sizeof(line), " in line %u",
+		    r.repeated_line);
+	if (r.repeated != NULL) {
+		(void)snprintf(more, sizeof(more), "the attribute \"%c%s\" is "
+		    "repeated%s, and its last value counts even after \"deny\"; "
+		    "remove the other values",
+		    tolower((unsigned char)r.repeated[0]), r.repeated + 1, line);
+		add_warning(warning, more);
+	}
+	free(mesh);
+	free(r.why);
+	reader_clear(&r);
+}
+
 char *
 acl_rules_warning(const char *text, enum acl_syntax syntax)
 {
@@ -641,6 +677,7 @@ acl_rules_warning(const char *text, enum acl_syntax syntax)
 		add_warning(&warning, "write the levels deny, read, list and "
 		    "write in lower case, or any other rule for the same name "
 		    "overrides them");
+	warn_of_repeats(&warning, text, syntax);
 	if (hcl_lone_return(text) > 0)
 		add_warning(&warning, HCL_LONE_RETURN);
 	return warning;

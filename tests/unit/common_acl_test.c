@@ -638,6 +638,36 @@ START_TEST(a_level_in_capitals_gets_a_warning)
 }
 END_TEST
 
+START_TEST(a_repeated_attribute_gets_a_warning)
+{
+	static const struct { const char *text, *warning; } cases[] = {
+		{ "key \"a\" {\n policy = \"deny\"\n policy = \"write\"\n}",
+		  "\"policy\" is repeated in line 3" },
+		{ "key { \"a\" { policy = \"deny\" Policy = \"write\" } }",
+		  "\"policy\" is repeated" },
+		{ "{\"key\": {\"a\": {\"policy\": \"deny\", "
+		  "\"policy\": \"write\"}}}", "\"policy\" is repeated" },
+		{ "service \"a\" { policy = \"read\" intentions = \"deny\" "
+		  "intentions = \"write\" }", "\"intentions\" is repeated" },
+		{ "operator = \"deny\" operator = \"write\"",
+		  "\"operator\" is repeated" },
+		{ "mesh = \"deny\" mesh = \"write\"", "\"mesh\" is repeated" },
+		{ "operator = \"read\" operator = \"read\"", NULL },
+		{ "key \"a\" { policy = \"deny\" } "
+		  "key \"a\" { policy = \"write\" }", NULL }
+	};
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		char *w = acl_rules_warning(cases[i].text, ACL_SYNTAX_CURRENT);
+
+		ck_assert_msg(cases[i].warning == NULL ? w == NULL :
+		    strstr(str_or(w, ""), cases[i].warning) != NULL, "%s: %s",
+		    cases[i].text, str_or(w, "no warning"));
+		free(w);
+	}
+}
+END_TEST
+
 static void
 put_random_rule(struct wbuf *w, struct rng *rng)
 {
@@ -763,4 +793,5 @@ UNIT_MAIN("common_acl",
     explanation_names_policy_and_rule,
     rules_that_hold_can_be_listed,
     search_finds_what_a_look_at_all_rules_finds,
+    a_repeated_attribute_gets_a_warning,
     a_level_in_capitals_gets_a_warning)
