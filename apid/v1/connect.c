@@ -2,6 +2,7 @@
  * /v1/connect/ca and /v1/agent/connect/ca: the roots of Connect's CA, its
  * configuration, certificates for services.
  */
+#include <string.h>
 
 #include "apid/http/body.h"
 #include "apid/http/reply.h"
@@ -11,6 +12,7 @@
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/schema/walk.h"
 #include "common/types/connect.h"
 
 #define DAY_S	86400
@@ -83,6 +85,25 @@ config(struct request *r, const uint8_t *body, size_t len)
 	reply_struct(r, &ca_config_schema, body, len);
 }
 
+/* The configuration file's names, such as private_key, do not work here. */
+static void
+warn_of_file_names(struct request *r, const struct ca_config *c)
+{
+	struct json	*tree;
+	bool		 found = false;
+
+	if (!str_equal(c->provider, "consul") || c->config.n == 0 ||
+	    (tree = any_to_tree(&c->config)) == NULL)
+		return;
+	for (const struct json *m = tree->child; m != NULL; m = m->next)
+		found |= strchr(str_or(m->key, ""), '_') != NULL;
+	if (found)
+		add_header(r, "X-Disco-Warning", "the built-in CA ignores names "
+		    "with an underscore; for example, write private_key as "
+		    "PrivateKey");
+	json_free(tree);
+}
+
 void
 ep_connect_config(struct request *r)
 {
@@ -95,6 +116,7 @@ ep_connect_config(struct request *r)
 	r->blame = "Bad request: Request decode failed: ";
 	q.config = xcalloc(1, sizeof(*q.config));
 	if (body_json(r, &ca_config_schema, SJ_FOLD, q.config) == 0) {
+		warn_of_file_names(r, q.config);
 		FILL_WRITE(&q, r);
 		str_set(&q.cause.by, r->asker.user);
 		ask_catalogd(r, "ConnectCA.ConfigurationSet", &ca_change_schema,

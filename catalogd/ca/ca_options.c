@@ -332,6 +332,12 @@ is_of_root(const struct option *o)
 	    strcmp(o->name, "RootCert") == 0;
 }
 
+static bool
+has_pem_key(const uint8_t *p, size_t n)
+{
+	return memmem(p, n, "PRIVATE KEY", strlen("PRIVATE KEY")) != NULL;
+}
+
 /* Copies the value of RootCert, without a private key that is in its text. */
 static void
 put_root_cert(struct wbuf *w, const uint8_t *value, size_t len)
@@ -343,7 +349,7 @@ put_root_cert(struct wbuf *w, const uint8_t *value, size_t len)
 
 	rb_init(&r, value, len);
 	if (mp_peek(&r) != MP_RAW || (p = mp_get_raw(&r, &n)) == NULL ||
-	    memmem(p, n, "PRIVATE KEY", strlen("PRIVATE KEY")) == NULL) {
+	    !has_pem_key(p, n)) {
 		wb_bytes(w, value, len);
 		return;
 	}
@@ -391,4 +397,51 @@ ca_options_rekey(const struct bytes *b, const char *text)
 	explicit_bzero(w.p, w.len);
 	wb_free(&w);
 	return out;
+}
+
+/* Copies a member's name and value, with the mask in place of a private key. */
+static void
+put_shown(struct wbuf *w, struct rbuf *r, const char *mask)
+{
+	const uint8_t	*p;
+	size_t		 len = 0;
+	char		*name;
+	bool		 is_text;
+
+	p = mp_get_raw(r, &len);
+	mp_raw(w, p, len);
+	name = p != NULL ? xmemdup_str(p, len) : xstrdup("");
+	is_text = mp_peek(r) == MP_RAW;
+	p = r->p;
+	mp_skip(r);
+	len = (size_t)(r->p - p);
+	if (is_text && vault_name_equal(name, "RootCert"))
+		put_root_cert(w, p, len);
+	else if (has_pem_key(p, len) ||
+	    (len > 1 && vault_name_equal(name, "PrivateKey")))	/* not "", nil */
+		mp_str(w, mask);
+	else
+		wb_bytes(w, p, len);
+	free(name);
+}
+
+void
+ca_options_hide(struct bytes *config, const char *mask)
+{
+	struct rbuf	 r;
+	struct wbuf	 w;
+	size_t		 n;
+
+	vault_options_hide(config, mask);
+	rb_init(&r, config->p, config->n);
+	n = config->n > 0 ? mp_get_map(&r) : 0;
+	wb_init(&w, 0);
+	mp_map(&w, n);
+	for (; n > 0 && rb_ok(&r); n--)
+		put_shown(&w, &r, mask);
+	free(config->p);
+	*config = (struct bytes){ 0 };
+	if (rb_ok(&r))
+		bytes_set(config, w.p, w.len);
+	wb_free(&w);
 }

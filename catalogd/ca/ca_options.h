@@ -47,5 +47,10 @@ bool ca_options_same(const struct bytes *, const struct bytes *);
  * select a root.
  */
 struct bytes ca_options_rekey(const struct bytes *, const char *key);
+/*
+ * Replaces the private keys and Vault's credentials in the map with the mask.
+ * That includes those under a spelling that the provider ignores.
+ */
+void ca_options_hide(struct bytes *, const char *mask);
 
 #endif

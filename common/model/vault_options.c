@@ -249,34 +249,50 @@ is_credential(enum level level, const struct json *m)
 	return level == IN_CONFIG && vault_name_equal(name, "Token");
 }
 
+/*
+ * Visits every block of a level, because those that open_levels() ignores can
+ * have credentials too.  Returns true if it has changed one.
+ */
+static bool
+replace_below(struct json *parent, enum level level, struct json *const *stored,
+    const char *mask)
+{
+	const char	*inner = level == IN_CONFIG ? "AuthMethod" : "Params";
+	bool		 changed = false;
+
+	for (struct json *m = parent->child; m != NULL; m = m->next) {
+		const char	*name = str_or(m->key, "");
+
+		if (parent->type == JSON_ARRAY && m->child != NULL)
+			changed |= replace_below(m, level, stored, mask);
+		else if (level != IN_PARAMS && vault_name_equal(name, inner))
+			changed |= replace_below(m, level + 1, stored, mask);
+		else if (is_credential(level, m) &&
+		    (stored == NULL || strcmp(m->str, mask) == 0)) {
+			json_set_str(m, stored == NULL ? mask :
+			    text_of(member(stored[level], name)));
+			m->type = JSON_STRING;
+			changed = true;
+		}
+	}
+	return changed;
+}
+
 /* Masks the credentials if stored is NULL, and restores them otherwise. */
 static void
 replace_credentials(struct bytes *config, struct json *const *stored,
     const char *mask)
 {
-	struct json	*level[LEVELS], *m;
+	struct json	*tree = config->n > 0 ? any_to_tree(config) : NULL;
 	struct wbuf	 w;
-	bool		 changed = false;
 
-	open_levels(config, level);
-	for (enum level i = 0; i < LEVELS; i++)
-		for (m = level[i] != NULL ? level[i]->child : NULL; m != NULL;
-		    m = m->next) {
-			if (!is_credential(i, m) ||
-			    (stored != NULL && strcmp(m->str, mask) != 0))
-				continue;
-			json_set_str(m, stored == NULL ? mask :
-			    text_of(member(stored[i], str_or(m->key, ""))));
-			m->type = JSON_STRING;
-			changed = true;
-		}
-	if (changed) {
+	if (tree != NULL && replace_below(tree, IN_CONFIG, stored, mask)) {
 		wb_init(&w, 0);
-		any_from_json(level[IN_CONFIG], &w);
+		any_from_json(tree, &w);
 		free(config->p);
 		*config = (struct bytes){ w.p, w.len, true };
 	}
-	json_free(level[IN_CONFIG]);
+	json_free(tree);
 }
 
 void

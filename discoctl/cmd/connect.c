@@ -153,6 +153,8 @@ cmd_ca_set(struct ctl *c, int argc, char **argv)
 	free(text);
 	if (rc == -1)
 		return 1;
+	if (ans.warning != NULL)
+		fprintf(stderr, "Warning: %s\n", ans.warning);
 	printf("Configuration updated!\n");
 	answer_free(&ans);
 	return 0;

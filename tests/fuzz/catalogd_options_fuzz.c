@@ -28,6 +28,22 @@ hide(const struct bytes *b)
 	free(shown.p);
 }
 
+/* A stored configuration need not be valid for the built-in provider. */
+static void
+show(const struct bytes *b)
+{
+	struct bytes	 shown = { 0 };
+	struct rbuf	 r;
+
+	bytes_set(&shown, b->p, b->n);
+	ca_options_hide(&shown, HIDDEN);
+	rb_init(&r, shown.p, shown.n);
+	mp_skip(&r);
+	if (shown.n > 0 && !rb_done(&r))
+		abort();
+	free(shown.p);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
@@ -41,6 +57,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	mp_skip(&r);
 	if (!rb_done(&r))
 		return 0;
+	show(&b);
 	if (ca_options_read(&b, &o, err, sizeof(err)) == -1) {
 		if (*err == '\0' || o.key != NULL)
 			abort();

@@ -895,6 +895,38 @@ START_TEST(a_numeric_secret_id_is_hidden_and_restored)
 }
 END_TEST
 
+START_TEST(every_spelling_of_a_secret_is_hidden)
+{
+	static const char	 text[] = "{\"PrivateKey\": \"s3cret\", "
+	    "\"private_key\": \"s3cret\", \"PRIVATE_KEY\": [\"s3cret\"], "
+	    "\"Key\": {\"a\": \"-----BEGIN EC PRIVATE KEY-----s3cret\"}, "
+	    "\"root_cert\": \"-----BEGIN EC PRIVATE KEY-----s3cret\", "
+	    "\"token\": \"s3cret\", \"private_key_type\": \"plain\", "
+	    "\"AuthMethod\": {\"Params\": {\"secret_id\": \"s3cret\"}}, "
+	    "\"auth_method\": [{\"type\": \"approle\"}, "
+	    "{\"params\": [{\"secret_id\": \"s3cret\"}]}]}";
+	char			 why[64];
+	struct json		*tree;
+	struct bytes		 shown;
+	struct wbuf		 w;
+
+	tree = json_parse(text, strlen(text), why, sizeof(why));
+	wb_init(&w, 0);
+	any_from_json(tree, &w);
+	json_free(tree);
+	shown = (struct bytes){ w.p, w.len, true };
+	ca_options_hide(&shown, SECRET_HIDDEN);
+	ck_assert_ptr_null(memmem(shown.p, shown.n, "s3cret", strlen("s3cret")));
+	tree = any_to_tree(&shown);
+	ck_assert_str_eq(json_text(tree, "private_key"), SECRET_HIDDEN);
+	ck_assert_str_eq(json_text(tree, "private_key_type"), "plain");
+	ck_assert_str_eq(json_text(json_get(tree, "auth_method")->child, "type"),
+	    "approle");
+	json_free(tree);
+	free(shown.p);
+}
+END_TEST
+
 static bool
 count_request(uint32_t id, const struct msg_fetch *m, void *arg)
 {
@@ -942,6 +974,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     a_numeric_secret_id_is_hidden_and_restored,
+    every_spelling_of_a_secret_is_hidden,
     the_ca_exists_before_the_first_write_succeeds,
     leader_makes_a_ca, agent_gets_a_certificate, what_is_not_signed,
     an_agent_gets_no_name_of_another_host,

@@ -23,7 +23,7 @@ ca_trial(const struct store *store, struct consul_summary *sum)
 	} else if (ca.provider->external) {
 		bytes_set(&sum->vault, ca.t.config->config.p,
 		    ca.t.config->config.n);
-		vault_options_hide(&sum->vault, SECRET_HIDDEN);
+		ca_options_hide(&sum->vault, SECRET_HIDDEN);
 	} else if (ca_check(&ca.signer, err, sizeof(err)) == -1)
 		str_set(&sum->ca_fault, err);
 	free(r.error);

@@ -249,7 +249,6 @@ connect_get_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	struct ca_tables	 t;
-	struct bytes		 shown;
 
 	(void)req;
 	(void)meta;
@@ -257,10 +256,7 @@ connect_get_read(struct server *srv, const void *req,
 	if (t.config == NULL)
 		reply_error(r, "the CA is not initialized yet");
 	else {
-		shown = ca_options_rekey(&t.config->config, SECRET_HIDDEN);
-		free(t.config->config.p);
-		t.config->config = shown;
-		vault_options_hide(&t.config->config, SECRET_HIDDEN);
+		ca_options_hide(&t.config->config, SECRET_HIDDEN);
 		reply_schema(r, &ca_config_schema, t.config);
 	}
 	schema_clear(&ca_tables_schema, &t);
