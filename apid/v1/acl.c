@@ -406,13 +406,29 @@ read_one(struct request *r, const struct kind *k)
 	send_read(r, k, q);
 }
 
-/* A request to write; ?dc does not count here, as in Consul. */
+/*
+ * Each datacenter has its own auth methods, binding rules and local tokens, so
+ * ignoring ?dc would change the wrong one, or leave a token valid.
+ */
+static bool
+follows_dc(const struct schema *s)
+{
+	return s == &acl_token_delete_schema ||
+	    s == &acl_auth_method_set_schema ||
+	    s == &acl_auth_method_delete_schema ||
+	    s == &acl_binding_rule_set_schema ||
+	    s == &acl_binding_rule_delete_schema;
+}
+
+/* Returns a request to write, which the caller frees. */
 static void *
 write_request(struct request *r, struct schema *s)
 {
-	void	*q = xcalloc(1, s->size);
+	void		*q = xcalloc(1, s->size);
+	const char	*dc = params_get(&r->params, "dc");
 
-	put_text(s, q, "Datacenter", r->apid->agent.datacenter);
+	put_text(s, q, "Datacenter", follows_dc(s) && !str_empty(dc) ? dc :
+	    r->apid->agent.datacenter);
 	put_text(s, q, "Token", token_of(r));
 	return q;
 }
@@ -420,12 +436,8 @@ write_request(struct request *r, struct schema *s)
 static void
 delete_one(struct request *r, const struct kind *k)
 {
-	void		*q = write_request(r, k->delete.request);
-	const char	*dc = params_get(&r->params, "dc");
+	void	*q = write_request(r, k->delete.request);
 
-	/* Ignoring ?dc would report success and leave a local token valid. */
-	if (k->delete.request == &acl_token_delete_schema && !str_empty(dc))
-		put_text(k->delete.request, q, "Datacenter", dc);
 	put_text(k->delete.request, q, k->key_asked, r->tail);
 	send_request(r, &k->delete, q, deleted_shown);
 }

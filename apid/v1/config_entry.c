@@ -130,6 +130,20 @@ read_cas(struct request *r, uint64_t *index)
 	return false;
 }
 
+/* The servers check the name too, but older ones do not. */
+static void
+send_delete(struct request *r, const struct config_write *q)
+{
+	char	*error = config_delete_check(q);
+
+	if (error != NULL)
+		reply_text(r, 500, "%s", error);
+	else
+		ask_catalogd(r, "ConfigEntry.Delete", &config_write_schema, q,
+		    on_deleted);
+	free(error);
+}
+
 static void
 send_write(struct request *r, struct config_entry *e)
 {
@@ -141,8 +155,7 @@ send_write(struct request *r, struct config_entry *e)
 	FILL_WRITE(&q, r);
 	if (r->method == M_DELETE) {
 		config_write_set(&q, cas ? "delete-cas" : "delete", e);
-		ask_catalogd(r, "ConfigEntry.Delete", &config_write_schema, &q,
-		    on_deleted);
+		send_delete(r, &q);
 	} else {
 		config_write_set(&q, cas ? "upsert-cas" : "upsert", e);
 		ask_catalogd(r, "ConfigEntry.Apply", &config_write_schema, &q,

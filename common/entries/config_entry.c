@@ -314,6 +314,25 @@ config_write_entry(const struct config_write *q, struct config_entry *e)
 	return config_entry_decode(q->kind, &r, e);
 }
 
+char *
+config_delete_check(const struct config_write *q)
+{
+	struct config_entry	 e;
+	struct rbuf		 r, inner;
+	char			*error = NULL;
+
+	rb_init(&r, q->entry.p, q->entry.n);
+	if (!str_equal(q->kind, KIND_PROXY_DEFAULTS) ||
+	    schema_decode(config_kind(q->kind)->schema,
+	    open_string(&r, &inner) ? &inner : &r, &e) == -1)
+		return NULL;
+	if (!str_empty(e.name) && strcasecmp(e.name, PROXY_DEFAULTS_NAME) != 0)
+		xasprintf(&error, "invalid name (\"%s\"), only \""
+		    PROXY_DEFAULTS_NAME "\" is supported", e.name);
+	schema_clear(&config_entry_schema, &e);
+	return error;
+}
+
 static void
 put_wrapped(const struct config_write *q, struct wbuf *w)
 {

@@ -82,6 +82,11 @@ void config_write_set(struct config_write *, const char *op,
 /* Decodes the request's entry.  Returns 0, or -1 if it is malformed. */
 int config_write_entry(const struct config_write *, struct config_entry *);
 /*
+ * Returns an error if a deletion names proxy-defaults other than the global
+ * entry, which decoding would put in their place.  The caller frees it.
+ */
+char *config_delete_check(const struct config_write *);
+/*
  * On the network, in the Raft log and in snapshots, a write is one string that
  * holds the kind and then the request.  Inside a node it is a map, like other
  * requests.  These convert an encoded request, and return false without writing

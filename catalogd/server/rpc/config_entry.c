@@ -380,7 +380,8 @@ config_entry_delete_write(struct server *srv, void *req, struct wbuf *entry,
 	struct config_entry e, key = { 0 };
 
 	(void)srv;
-	if (!decode_entry(req, &e, r))
+	if (config_refuse(r, config_delete_check(req)) ||
+	    !decode_entry(req, &e, r))
 		return;
 	key.kind = e.kind;
 	key.name = e.name;
