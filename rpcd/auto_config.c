@@ -288,7 +288,7 @@ ask(struct asker *a, const char *method, struct schema *s, const void *q)
 	struct wbuf	 w, m;
 
 	wb_init(&w, 0);
-	rpc_put_request(&w, ++a->seq, method, 0);
+	rpc_put_request(&w, ++a->seq, method, NULL);
 	if (s == &auto_config_request_schema) {
 		wb_init(&m, 0);
 		pb_encode(s, q, &m);

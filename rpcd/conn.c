@@ -252,7 +252,7 @@ send_call(struct conn *conn, struct pool_call *c, struct pool_stream *ps,
 	ps->reader.body_max = conn->owner->response_max;
 	TAILQ_INSERT_TAIL(&conn->calls, c, entry);
 	wb_init(&w, 0);
-	rpc_put_request(&w, c->seq, c->method, c->via);
+	rpc_put_request(&w, c->seq, c->method, &c->via);
 	wb_bytes(&w, body, len);
 	yamux_send(ps->stream, w.p, w.len);
 	wb_free(&w);
@@ -268,7 +268,7 @@ send_call(struct conn *conn, struct pool_call *c, struct pool_stream *ps,
 static struct pool_stream *
 stream_for(struct conn *conn, const struct pool_call *c)
 {
-	if (conn->heard || (c->via & CALL_VIA_SERVER) == 0)
+	if (conn->heard || (c->via.flags & CALL_VIA_SERVER) == 0)
 		return pool_stream_get(conn);
 	mux_ping(conn->mux);
 	return NULL;

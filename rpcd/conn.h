@@ -20,7 +20,7 @@ struct pool_call {
 	struct conn		*conn;
 	struct pool_stream	*stream;	/* NULL: waits for one */
 	char			*method;
-	unsigned		 via;
+	struct rpc_via		 via;
 	uint64_t		 seq;
 	uint8_t			*body;	/* while it waits */
 	size_t			 len;

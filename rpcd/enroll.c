@@ -250,7 +250,7 @@ send_request(struct enroll *e, char *err, size_t errlen)
 	req.datacenter = xstrdup(e->agent->datacenter);
 	req.token = xstrdup(e->conf->token);
 	wb_init(&w, 0);
-	rpc_put_request(&w, 1, METHOD, 0);
+	rpc_put_request(&w, 1, METHOD, NULL);
 	schema_encode(&sign_request_schema, &req, &w);
 	stream_write(e->stream, w.p, w.len);
 	explicit_bzero(w.p, w.len);

@@ -33,6 +33,7 @@
 #include "common/types/errors.h"
 #include "rpcd/admission.h"
 #include "rpcd/forward.h"
+#include "rpcd/rpc_stream.h"
 #include "rpcd/serve.h"
 
 #define HOLD_MS		7000
@@ -59,7 +60,7 @@ struct link_call {
 	uint8_t		*body;
 	size_t		 len;
 	struct wbuf	 older;		/* a response that went backwards */
-	unsigned	 via;		/* CALL_VIA_ */
+	struct rpc_via	 via;
 	bool		 write;
 	size_t		 nservers;	/* that may answer */
 	size_t		 ndials;	/* servers that could not be dialled */
@@ -402,9 +403,11 @@ try_call(struct link_call *c)
 	str_set(&c->server, id->name);
 	if (c->fixed == NULL)
 		probes_use(c->f->probes, id, !c->write);
-	c->call = pool_call(c->f->pool, id, c->method, c->via, c->body,
+	c->call = pool_call(c->f->pool, id, c->method, &c->via, c->body,
 	    c->len, on_result, c);
-	if (c->write && (c->via & CALL_VIA_SERVER) != 0 &&
+	/* A witness is for one attempt. */
+	c->via.witness = (struct witness){ 0 };
+	if (c->write && (c->via.flags & CALL_VIA_SERVER) != 0 &&
 	    !pool_call_sent(c->call))
 		ev_timer_set(c->retry, UNSENT_MS);
 	else if (c->f->silence != NULL && !query_is_blocking(c->body, c->len))
@@ -548,7 +551,8 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	}
 	if (m->target == CALL_DC)
 		c->dc = xstrdup(str_or(m->datacenter, ""));
-	c->via = m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
+	c->via.flags = m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
+	c->via.witness = m->witness;
 	if (m->timeout_ms > 0) {
 		c->deadline = ev_timer_new(f->ev, on_deadline, c);
 		ev_timer_set(c->deadline, m->timeout_ms);

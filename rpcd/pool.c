@@ -148,12 +148,14 @@ conn_get(struct pool *p, const struct server_id *id)
 
 struct pool_call *
 pool_call(struct pool *p, const struct server_id *id, const char *method,
-    unsigned via, const void *body, size_t len, pool_fn *fn, void *arg)
+    const struct rpc_via *via, const void *body, size_t len, pool_fn *fn,
+    void *arg)
 {
 	struct pool_call	*c = xcalloc(1, sizeof(*c));
 
 	c->method = xstrdup(method);
-	c->via = id->disco ? via : 0;
+	if (via != NULL && id->disco)
+		c->via = *via;
 	c->seq = ++p->seq;
 	c->fn = fn;
 	c->arg = arg;

@@ -24,6 +24,7 @@ enum pool_result {
 struct loop_report;
 struct pool;
 struct pool_call;
+struct rpc_via;
 
 /* The body is valid during the callback. */
 typedef void pool_fn(enum pool_result, const char *error, const uint8_t *body,
@@ -55,11 +56,11 @@ const struct dialler *pool_dialler(const struct pool *);
 void pool_free(struct pool *);		/* no callbacks */
 /*
  * The callback comes once, and after this has returned.  body is copied if need
- * be. via: CALL_VIA_, which Consul's servers are not told.
+ * be.  via may be NULL, and is not sent to Consul's servers.
  */
 struct pool_call *pool_call(struct pool *, const struct server_id *,
-    const char *method, unsigned via, const void *body, size_t len, pool_fn *,
-    void *arg);
+    const char *method, const struct rpc_via *via, const void *body,
+    size_t len, pool_fn *, void *arg);
 void pool_cancel(struct pool_call *);
 /* Returns false while no byte of the call can have reached the server. */
 bool pool_call_sent(const struct pool_call *);

@@ -139,8 +139,8 @@ send_probe(struct probe *p, const struct server_id *id)
 	static const uint8_t	 empty_map = 0x80;
 
 	p->sent_ms = ev_now(p->all->ev);
-	p->call = pool_call(p->all->pool, id, "Status.Leader", 0, &empty_map, 1,
-	    on_result, p);
+	p->call = pool_call(p->all->pool, id, "Status.Leader", NULL,
+	    &empty_map, 1, on_result, p);
 	ev_timer_set(p->timer, SILENCE_MS);
 }
 

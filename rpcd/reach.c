@@ -87,7 +87,7 @@ on_timer(void *arg)
 	if (id == NULL)
 		outage_free(o);
 	else
-		o->ping = pool_call(o->reach->pool, id, "Status.Ping", 0,
+		o->ping = pool_call(o->reach->pool, id, "Status.Ping", NULL,
 		    &empty, 1, on_pong, o);
 }
 

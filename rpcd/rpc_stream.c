@@ -248,7 +248,10 @@ rpc_reader_header(const struct rpc_reader *m, struct rpc_header *h)
 			free(h->error);
 			h->error = header_text(&r, RPC_HEADER_MAX);
 		} else if (key_is(key, len, "Via"))
-			h->via = (unsigned)mp_get_uint(&r) & VIA_MASK;
+			h->via.flags = (unsigned)mp_get_uint(&r) & VIA_MASK;
+		else if (key_is(key, len, "Witness"))
+			(void)schema_decode(&witness_schema, &r,
+			    &h->via.witness);
 		else
 			mp_skip(&r);
 	}
@@ -272,17 +275,24 @@ rpc_reader_body(const struct rpc_reader *r, size_t *len)
 
 void
 rpc_put_request(struct wbuf *w, uint64_t seq, const char *method,
-    unsigned via)
+    const struct rpc_via *via)
 {
-	mp_map(w, via != 0 ? 3 : 2);
+	bool	 forwarded = via != NULL && via->flags != 0;
+	bool	 witnessed = via != NULL && via->witness.server != 0;
+
+	mp_map(w, 2u + forwarded + witnessed);
 	mp_str(w, "Seq");
 	mp_uint(w, seq);
 	mp_str(w, "ServiceMethod");
 	mp_str(w, method);
-	if (via == 0)
-		return;
-	mp_str(w, "Via");
-	mp_uint(w, via & VIA_MASK);
+	if (forwarded) {
+		mp_str(w, "Via");
+		mp_uint(w, via->flags & VIA_MASK);
+	}
+	if (witnessed) {
+		mp_str(w, "Witness");
+		schema_encode(&witness_schema, &via->witness, w);
+	}
 }
 
 void

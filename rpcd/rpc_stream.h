@@ -13,6 +13,7 @@
 
 #include "common/codec/msgpack.h"
 #include "common/base/buf.h"
+#include "common/types/witness.h"
 
 #define RPC_MESSAGE_MAX	(63u << 20)	/* the default limit of a body */
 #define RPC_HEADER_MAX	65536		/* error texts are in it */
@@ -38,11 +39,17 @@ void mp_scan_init(struct mp_scan *, size_t max);
 enum scan_result mp_scan_feed(struct mp_scan *, const uint8_t *, size_t,
     size_t *used);
 
+/* The fields of a request's header that only disco's servers are sent. */
+struct rpc_via {
+	unsigned	 flags;		/* CALL_VIA_ */
+	struct witness	 witness;
+};
+
 struct rpc_header {
 	uint64_t	 seq;
 	char		*method;
 	char		*error;		/* answers; "" : none */
-	unsigned	 via;		/* CALL_VIA_ of a request */
+	struct rpc_via	 via;
 };
 void rpc_header_clear(struct rpc_header *);
 
@@ -67,9 +74,9 @@ enum rpc_result rpc_reader_feed(struct rpc_reader *, const uint8_t *, size_t,
 int rpc_reader_header(const struct rpc_reader *, struct rpc_header *);
 const uint8_t *rpc_reader_body(const struct rpc_reader *, size_t *len);
 
-/* via: CALL_VIA_, for disco's servers; a header of Consul's has none. */
+/* With a NULL or zeroed via, the header is the same as Consul's. */
 void rpc_put_request(struct wbuf *, uint64_t seq, const char *method,
-    unsigned via);
+    const struct rpc_via *via);
 void rpc_put_answer(struct wbuf *, uint64_t seq, const char *method,
     const char *error);
 

@@ -406,8 +406,12 @@ serve_call_start(struct serve_call *sc)
 	memset(&m, 0, sizeof(m));
 	m.method = sc->header.method;
 	m.target = CALL_HERE;
-	m.flags = sc->header.via |
+	m.flags = sc->header.via.flags |
 	    (sc->admission.from_server ? 0 : CALL_NOT_SERVER);
+	/* It counts as a Raft message, so the same peers may send it. */
+	if (sc->header.via.witness.server != 0 &&
+	    client_is_own_server(sc->client))
+		m.witness = sc->header.via.witness;
 	m.server = sc->client->anybody ? sc->client->text : NULL;
 	m.client = peer_id(sc->client->peer);
 	sc->call = call_start(s->calls, &m, body, len, 0, on_answer, sc);

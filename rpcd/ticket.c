@@ -429,7 +429,7 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 	q.csr = e->csr;
 	q.secret.n = str_empty(e->ticket) ? 0 : sizeof(t->secret);
 	wb_init(&w, 0);
-	rpc_put_request(&w, 1, "Ticket.Join", 0);
+	rpc_put_request(&w, 1, "Ticket.Join", NULL);
 	schema_encode(&ticket_join_schema, &q, &w);
 	free(proof.certs);
 	free(proof.signature.p);

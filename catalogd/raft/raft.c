@@ -425,6 +425,18 @@ replica_confirm(struct replica *r)
 	return number;
 }
 
+struct witness
+replica_witness(const struct replica *r)
+{
+	return r->running ? rcore_witness(r->core) : (struct witness){ 0 };
+}
+
+bool
+replica_witnessed(const struct replica *r, const struct witness *w)
+{
+	return r->running && rcore_witnessed(r->core, w);
+}
+
 /* ---- membership ---- */
 
 uint64_t

@@ -27,6 +27,7 @@
 #include <stdint.h>
 
 #include "catalogd/raft/raft_wire.h"
+#include "common/types/witness.h"
 
 struct rcore;
 
@@ -147,6 +148,14 @@ int rcore_transfer(struct rcore *, uint64_t now, uint64_t to);
  */
 uint64_t rcore_confirm(struct rcore *, uint64_t now);
 uint64_t rcore_confirmed(const struct rcore *);
+/* Returns this follower's witness, which is zeroed if it follows no leader. */
+struct witness rcore_witness(const struct rcore *);
+/*
+ * Returns true if the witness proves what rcore_confirm() would: this server has
+ * applied everything that any leader had committed when the witness was made.
+ * It proves nothing for a read that began later.
+ */
+bool rcore_witnessed(const struct rcore *, const struct witness *);
 
 /*
  * Applies no further entry until rcore_resume(), while the rest of Raft goes

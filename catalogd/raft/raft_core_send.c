@@ -14,6 +14,11 @@
  * previous round.  It asks all if those take longer than QUICK_MS, and once per
  * election timeout, to find out which are the quickest now.
  *
+ * A follower that forwards a read sends a witness with it, which states the same
+ * as its CONFIRMED would.  If that follower and the leader are a quorum, the
+ * read needs no round.  No later leader existed when the read began, because one
+ * of the two would have voted for it, and would have left the term.
+ *
  * And a leader with no more entries to send tells its followers what is
  * committed by an APPEND without entries.
  */
@@ -285,25 +290,38 @@ round_begin(struct rcore *c)
 	rcore_round_check(c);
 }
 
+/* Returns true if this server and those of the list are most of the voters. */
+static bool
+is_quorum(const struct rcore *c, const uint64_t *ids, size_t n)
+{
+	const struct raft_server *s;
+	unsigned votes = 0, voters = 0;
+	size_t k;
+
+	for (unsigned i = 0; i < c->core.configuration.n; i++) {
+		s = &c->core.configuration.servers[i];
+		if (s->role != RAFT_VOTER)
+			continue;
+		for (k = 0; k < n && ids[k] != s->id; k++)
+			continue;
+		voters++;
+		votes += s->id == c->conf.id || k < n;
+	}
+	return votes > voters / 2;
+}
+
 void
 rcore_round_check(struct rcore *c)
 {
-	unsigned i, votes = 0, voters = 0;
-	struct heard *h;
-	uint64_t id;
+	uint64_t ids[HEARD_MAX];
+	size_t i, n = 0;
 
 	if (!c->round_open || c->applied < c->round_commit)
 		return;
-	for (i = 0; i < c->core.configuration.n; i++) {
-		if (c->core.configuration.servers[i].role != RAFT_VOTER)
-			continue;
-		voters++;
-		id = c->core.configuration.servers[i].id;
-		if (id == c->conf.id || ((h = rcore_heard_of(c, id)) != NULL &&
-		    h->confirmed >= c->round))
-			votes++;
-	}
-	if (votes <= voters / 2)
+	for (i = 0; i < c->nheard; i++)
+		if (c->heard[i].confirmed >= c->round)
+			ids[n++] = c->heard[i].id;
+	if (!is_quorum(c, ids, n))
 		return;
 	c->round_open = false;
 	c->round_done = c->round;
@@ -345,6 +363,34 @@ uint64_t
 rcore_confirmed(const struct rcore *c)
 {
 	return c->round_done;
+}
+
+/* A core that ignores the other servers neither confirms nor is confirmed. */
+static bool
+takes_part(const struct rcore *c)
+{
+	return c->started && c->broken == NULL && !c->diverged;
+}
+
+struct witness
+rcore_witness(const struct rcore *c)
+{
+	uint64_t leader = takes_part(c) ? rcore_leader(c) : 0;
+
+	if (leader == 0 || leader == c->conf.id)
+		return (struct witness){ 0 };
+	return (struct witness){
+		.server = c->conf.id, .leader = leader,
+		.term = c->core.current_term
+	};
+}
+
+bool
+rcore_witnessed(const struct rcore *c, const struct witness *w)
+{
+	return w->leader == c->conf.id && w->term == c->core.current_term &&
+	    takes_part(c) && rcore_established(c) &&
+	    c->applied >= c->core.commit_index && is_quorum(c, &w->server, 1);
 }
 
 /* ---- telling what is committed ---- */

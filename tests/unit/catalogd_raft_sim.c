@@ -313,6 +313,7 @@ sim_step(struct sim *s)
 
 	s->now++;
 	network_run(s);
+	sim_reads_run(s);
 	for (i = 0; i < s->conf.servers; i++) {
 		if (s->node[i].up)
 			node_turn(&s->node[i]);
@@ -439,6 +440,7 @@ sim_new(const struct sim_conf *conf, struct sim_result *res)
 	s->applied = xcalloc(ENTRIES_MAX, sizeof(*s->applied));
 	s->chain = xcalloc(ENTRIES_MAX, sizeof(*s->chain));
 	rng_seed(&s->rng, conf->seed);
+	rng_seed(&s->read_rng, ~conf->seed);
 	begin(s);
 	return s;
 }

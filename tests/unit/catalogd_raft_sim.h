@@ -5,7 +5,8 @@
  *
  * Checked all the time: one leader a term, every server applies the same entry
  * at an index, what was acknowledged stays, commits do not go back, and a
- * leader that was confirmed has everything that was acknowledged before.
+ * leader that was confirmed has everything that was acknowledged before.  The same
+ * holds for a leader that accepts the witness of a forwarded read.
  *
  * When the faults end, a fixed membership must first commit while a minority
  * stays away.  Then all servers return, and must agree.
@@ -15,6 +16,16 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+/* Planted bugs in the handling of witnesses.  Each must cause a stale read. */
+enum read_bug {
+	READ_BUG_NONE,
+	READ_BUG_TRUST,		/* The leader accepts every witness. */
+	READ_BUG_TERM,		/* It counts the sender, whatever its term. */
+	READ_BUG_QUORUM,	/* It checks the term, but does not count. */
+	READ_BUG_REUSE		/* The follower repeats an earlier witness. */
+};
+#define SIM_STALE_READ "a forwarded read is stale"
 
 struct sim_conf {
 	uint64_t	 seed;
@@ -28,13 +39,14 @@ struct sim_conf {
 	bool		 lies;
 	/* A leader that commits by counting, whatever the term: likewise. */
 	bool		 counts;
+	enum read_bug	 read_bug;
 };
 
 struct sim_result {
 	const char	*broken;	/* NULL, or the invariant */
 	uint64_t	 broken_ms;
 	uint64_t	 entries, acked, elections, crashes, installs,
-			 changes, confirms;
+			 changes, confirms, witnessed;
 };
 
 void sim_run(const struct sim_conf *, struct sim_result *);

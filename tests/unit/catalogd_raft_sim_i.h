@@ -14,6 +14,7 @@
 #define NODES_MAX 7
 #define ENTRIES_MAX 200000
 #define PACKETS_MAX 8192
+#define READS_MAX 32
 #define TERMS_MAX 20000
 #define SKIP_MAX 64
 #define ELECTION_MS 150
@@ -52,6 +53,14 @@ struct packet {
 	uint64_t term;
 };
 
+/* A forwarded read on its way. */
+struct sim_read {
+	uint64_t at;		/* when it arrives; 0: unused */
+	unsigned to;
+	uint64_t floor;		/* It must see this index. */
+	struct witness witness;
+};
+
 struct sim;
 struct node {
 	struct sim *sim;
@@ -75,6 +84,7 @@ struct node {
 	uint64_t install_at;
 	uint64_t resume_at;	/* applying is paused until then; 0: not */
 	uint64_t confirm_number, confirm_floor;
+	struct witness witness;	/* the last one that it sent */
 	bool	 want_snapshot;
 };
 
@@ -86,6 +96,8 @@ struct sim {
 	struct node node[NODES_MAX];
 	struct packet packet[PACKETS_MAX];
 	size_t	 npackets;
+	struct sim_read read[READS_MAX];
+	struct rng read_rng;	/* Reads do not affect the rest of a run. */
 	int	 side[NODES_MAX];
 	uint64_t link[NODES_MAX][NODES_MAX];	/* raised when one breaks */
 	uint64_t last[NODES_MAX][NODES_MAX];
@@ -109,6 +121,12 @@ uint64_t sim_node_id(int i);
 void sim_propose(struct node *);
 /* NULL: lost, as soon as it is sent. */
 struct packet *sim_packet_add(struct sim *, int from, int to);
+
+/* catalogd_raft_sim_reads.c */
+void sim_read_begin(struct node *sender, struct sim_read *);
+/* Returns true if the receiver responds without asking the voters. */
+bool sim_read_end(struct node *receiver, const struct sim_read *);
+void sim_reads_run(struct sim *);		/* a millisecond */
 
 /* catalogd_raft_sim_node.c */
 void node_start(struct node *);

@@ -38,23 +38,30 @@ run_seeds(struct sim_conf c, unsigned n)
 		sum.installs += r.installs;
 		sum.changes += r.changes;
 		sum.confirms += r.confirms;
+		sum.witnessed += r.witnessed;
 	}
 	if (getenv("RAFT_SIM_SEEDS") != NULL)
 		printf("# %u servers, %u runs: %llu entries, %llu acked, %llu "
 		    "elections, %llu crashes, %llu snapshots sent, %llu "
-		    "changes, %llu confirmed\n", c.servers, n,
+		    "changes, %llu confirmed, %llu witnessed\n", c.servers, n,
 		    (unsigned long long)sum.entries,
 		    (unsigned long long)sum.acked,
 		    (unsigned long long)sum.elections,
 		    (unsigned long long)sum.crashes,
 		    (unsigned long long)sum.installs,
 		    (unsigned long long)sum.changes,
-		    (unsigned long long)sum.confirms);
+		    (unsigned long long)sum.confirms,
+		    (unsigned long long)sum.witnessed);
 	/* A test in which nothing happens says nothing. */
 	ck_assert_uint_gt(sum.acked, 100);
 	ck_assert_uint_gt(sum.elections, n);
 	ck_assert_uint_gt(sum.crashes, n);
 	ck_assert_uint_gt(sum.confirms, n);
+	/* Two servers are no quorum of five. */
+	if (c.first == 5)
+		ck_assert_uint_eq(sum.witnessed, 0);
+	else
+		ck_assert_uint_gt(sum.witnessed, n);
 }
 
 START_TEST(three_servers_agree_over_connections_that_break)
@@ -116,6 +123,27 @@ START_TEST(acknowledging_before_it_is_durable_is_found)
 		found += r.broken != NULL;
 	}
 	ck_assert_uint_gt(found, 0);
+}
+END_TEST
+
+/* The controls for forwarded reads. */
+START_TEST(each_wrong_use_of_a_witness_causes_a_stale_read)
+{
+	struct sim_conf c = { .servers = 7, .first = 3, .ms = 20000,
+	    .ordered = true, .faults = true, .membership = true };
+	struct sim_result r;
+
+	for (c.read_bug = READ_BUG_TRUST; c.read_bug <= READ_BUG_REUSE;
+	    c.read_bug++) {
+		c.seed = 0;
+		do {
+			ck_assert_msg(++c.seed <= 25, "bug %d is not found",
+			    c.read_bug);
+			sim_run(&c, &r);
+		} while (r.broken == NULL);
+		printf("bug %d seed %d\n", c.read_bug, (int)c.seed);
+		ck_assert_str_eq(r.broken, SIM_STALE_READ);
+	}
 }
 END_TEST
 
@@ -247,6 +275,68 @@ START_TEST(entry_of_an_older_term_that_most_have_may_be_replaced)
 }
 END_TEST
 
+/* ---- a deposed leader, step by step ---- */
+
+static bool
+forward_read(struct node *from, struct node *to)
+{
+	struct sim_read r;
+
+	sim_read_begin(from, &r);
+	return sim_read_end(to, &r);
+}
+
+/*
+ * The leader is paused, together with as many followers as a minority allows.
+ * The others elect a leader and commit.  Then every server sends a read to the
+ * old leader, which has not noticed anything.
+ */
+static void
+read_from_deposed(unsigned servers, enum read_bug bug, struct sim_result *r)
+{
+	struct sim_conf c = { .seed = 1, .servers = servers, .first = servers,
+	    .ordered = true };
+	struct sim *s = sim_new(&c, r);
+	unsigned i, all = (1u << servers) - 1, awake = all;
+	struct node *old = elected(s, all, 0), *n;
+
+	run_ms(s, 200);
+	n = &s->node[((unsigned)old->i + 1) % servers];
+	ck_assert(forward_read(n, old) == (servers == 3));
+	for (i = 0; i < servers / 2; i++) {
+		n = &s->node[((unsigned)old->i + i) % servers];
+		n->up = false;
+		n->down_until = UINT64_MAX;
+		awake &= ~(1u << n->i);
+	}
+	(void)elected(s, awake, rcore_term(old->c));
+	run_ms(s, 200);
+	for (i = 0; i < servers; i++)
+		s->node[i].up = true;
+	ck_assert(rcore_established(old->c) && old->applied < s->acked);
+	s->conf.read_bug = bug;
+	for (i = 0; i < servers; i++)
+		(void)forward_read(&s->node[i], old);
+	sim_end(s);
+}
+
+START_TEST(deposed_leader_accepts_no_witness)
+{
+	static const struct { unsigned servers; enum read_bug bug; } t[] = {
+		{ 3, READ_BUG_TRUST }, { 3, READ_BUG_TERM },
+		{ 5, READ_BUG_TRUST }, { 5, READ_BUG_QUORUM }
+	};
+	struct sim_result r;
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		read_from_deposed(t[i].servers, READ_BUG_NONE, &r);
+		ck_assert_msg(r.broken == NULL, "%s", r.broken);
+		read_from_deposed(t[i].servers, t[i].bug, &r);
+		ck_assert_str_eq(r.broken, SIM_STALE_READ);
+	}
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_sim",
     three_servers_agree_over_connections_that_break,
     two_of_three_servers_always_elect_a_leader,
@@ -254,4 +344,6 @@ UNIT_MAIN("catalogd_raft_sim",
     memberships_change_under_faults,
     memberships_change_whatever_the_network_does,
     acknowledging_before_it_is_durable_is_found,
-    entry_of_an_older_term_that_most_have_may_be_replaced)
+    each_wrong_use_of_a_witness_causes_a_stale_read,
+    entry_of_an_older_term_that_most_have_may_be_replaced,
+    deposed_leader_accepts_no_witness)

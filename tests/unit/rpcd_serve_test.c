@@ -32,7 +32,7 @@ START_TEST(plain_connection_serves_in_order)
 	wb_init(&b, 0);
 	wb_u8(&b, 0);
 	for (i = 1; i <= 3; i++) {
-		rpc_put_request(&b, i, ECHO, 0);
+		rpc_put_request(&b, i, ECHO, NULL);
 		wb_u8(&b, (uint8_t)i);
 	}
 	ck_assert_int_eq(write(fd, b.p, b.len), (ssize_t)b.len);
@@ -67,7 +67,7 @@ ask_silent(struct world *w)
 
 	wb_init(&b, 0);
 	wb_u8(&b, 0);
-	rpc_put_request(&b, 1, SILENT, 0);
+	rpc_put_request(&b, 1, SILENT, NULL);
 	wb_u8(&b, 0x80);
 	ck_assert_int_eq(write(fd, b.p, b.len), (ssize_t)b.len);
 	wb_free(&b);
@@ -178,7 +178,7 @@ piper_send(struct piper *x)
 		return;
 	x->sent++;
 	wb_init(&b, 0);
-	rpc_put_request(&b, x->sent, ECHO, 0);
+	rpc_put_request(&b, x->sent, ECHO, NULL);
 	mp_raw(&b, body, sizeof(body));
 	yamux_send(x->ys, b.p, b.len);
 	wb_free(&b);
@@ -314,9 +314,9 @@ long_connected(struct stream *s, void *arg)
 	x->sent = PIPE_CALLS;
 	x->got = PIPE_CALLS - 2;
 	wb_init(&b, 0);
-	rpc_put_request(&b, 1, ECHO, 0);
+	rpc_put_request(&b, 1, ECHO, NULL);
 	mp_nil(&b);
-	rpc_put_request(&b, 2, ECHO, 0);
+	rpc_put_request(&b, 2, ECHO, NULL);
 	mp_raw(&b, body, sizeof(body));
 	yamux_send(x->ys, b.p, b.len);
 	wb_free(&b);
@@ -357,7 +357,7 @@ write_queue(int fd)
 
 	wb_init(&b, 0);
 	for (i = 1; i <= QUEUE; i++) {
-		rpc_put_request(&b, i, ECHO, 0);
+		rpc_put_request(&b, i, ECHO, NULL);
 		mp_nil(&b);
 	}
 	f.len = (uint32_t)b.len;
@@ -427,7 +427,7 @@ write_half(struct world *w, int fd)
 
 	wb_init(&b, 0);
 	wb_u8(&b, 0);
-	rpc_put_request(&b, 1, ECHO, 0);
+	rpc_put_request(&b, 1, ECHO, NULL);
 	mp_raw(&b, body, sizeof(body));
 	for (; at < b.len - 1; unit_loop(w->ev, 5))
 		if ((n = send(fd, b.p + at, b.len - 1 - at, MSG_DONTWAIT)) > 0)
