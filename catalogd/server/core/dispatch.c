@@ -193,14 +193,17 @@ may_have_lost_index(const struct server_call *c)
 	    store_restore_mark(c->srv->store) == RESTORE_MARK_IMPORT;
 }
 
-/* Only the leader can tell such an index from one that a follower lacks. */
+/*
+ * Returns true if a follower forwards a stale read to the leader that it knows.
+ * Only the leader can tell a lost index from one that a follower lacks.
+ */
 static bool
-needs_leader_for_index(const struct server_call *c)
+prefers_leader(const struct server_call *c)
 {
 	struct replica_server leader;
 
-	return may_have_lost_index(c) &&
-	    c->head.min_query_index > store_applied(c->srv->store) &&
+	return (c->how->prefers_leader || (may_have_lost_index(c) &&
+	    c->head.min_query_index > store_applied(c->srv->store))) &&
 	    replica_leader(c->srv->replica, &leader) && !leader.self;
 }
 
@@ -218,7 +221,7 @@ may_be_stale(const struct server_call *c)
 	    c->head.allow_stale && replica_current(c->srv->replica) &&
 	    !replica_lagging(c->srv->replica) &&
 	    replica_last_contact(c->srv->replica, &ms) &&
-	    !needs_leader_for_index(c);
+	    !prefers_leader(c);
 }
 
 static void

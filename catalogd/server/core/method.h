@@ -91,6 +91,8 @@ struct server_method {
 	bool		 here;		/* any server responds, leader or not */
 	bool		 leader;	/* a read that ignores AllowStale */
 	bool		 yes;		/* a successful write returns true */
+	/* A read that honors AllowStale only while no leader is known. */
+	bool		 prefers_leader;
 };
 
 /* One row of the method table. */
