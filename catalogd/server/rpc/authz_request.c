@@ -433,11 +433,9 @@ judge_session(struct server *srv, const struct acl *acl, const void *req,
 	if (str_empty(q->session.id) || store_id_error(q->session.id, &why) !=
 	    NULL)
 		return true;
-	if ((x = store_session(srv->store, q->session.id)) == NULL) {
-		reply_error(r, "Unknown session \"%s\"", q->session.id);
-		return false;
-	}
-	return may_end_session(srv, acl, x, r);
+	/* session_apply_write() writes nothing for an unknown session. */
+	return (x = store_session(srv->store, q->session.id)) == NULL ||
+	    may_end_session(srv, acl, x, r);
 }
 
 bool

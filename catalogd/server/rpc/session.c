@@ -430,6 +430,12 @@ session_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		check_ttl(srv, x->ttl, r);
 	if (r->error != NULL || (!create && !id_fits(x->id, r)))
 		return;
+	/* No permission covers an unknown session, so it gets no log entry. */
+	if (!create && r->acl != NULL &&
+	    store_session(srv->store, x->id) == NULL) {
+		mp_str(&r->body, "");
+		return;
+	}
 	if (create && (!checks_fit(srv, x, r) || !quota_session(srv, x, r)))
 		return;
 	if (behavior[0] == '\0')
