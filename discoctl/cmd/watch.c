@@ -653,7 +653,7 @@ cmd_watch(struct ctl *c, int argc, char **argv)
 	}
 	if (!w.plan)
 		take_handler(&w.watch, o.shell, argc - i, argv + i);
-	rc = !w.plan && agent_there(c) == -1 ? 1 : run_watch(&w);
+	rc = run_watch(&w);
 	watch_clear(&w.watch);
 	return rc;
 }
