@@ -17,6 +17,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/auto_config.h"
+#include "common/acl/template.h"
 #include "common/base/log.h"
 #include "common/types/errors.h"
 
@@ -115,9 +116,10 @@ names_fit(const struct auto_config_request *q, struct reply *r)
 	struct ca_request c;
 	char err[512];
 
-	if (!acl_name_fits(node, NODE_MAX))
+	if (!acl_name_fits(node, NODE_MAX) && !acl_node_identity_fits(node))
 		reply_error(r, "invalid node name \"%.*s\": only letters, "
-		    "digits, '-' and '_' are allowed", NODE_MAX, node);
+		    "digits, '-' and '_' are allowed, and dots within the name",
+		    NODE_MAX, node);
 	else if (!str_empty(q->segment))
 		reply_error(r, "network segments are not supported: \"%.*s\"",
 		    NODE_MAX, q->segment);
