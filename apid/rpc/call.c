@@ -24,15 +24,30 @@
 #define CALL_LONG_MS	300000
 #define WAIT_MAX_NS	(600 * NS_PER_S)
 
+/* The failures that the callback gets, as a NULL body. */
+enum failures {
+	PASS_NONE,
+	PASS_OUTAGES,		/* all but denials */
+	PASS_UNAVAILABLE	/* a missing permission or method */
+};
+
 /* One call to another daemon, which a request waits for. */
 struct api_call {
 	struct request	*r;
 	struct rpc_call	*call;
 	answered_fn	*fn;
-	bool		 failures;	/* fn gets them, as body NULL, but not
-					   refusals */
+	enum failures	 failures;
 	bool		 same;		/* the reply may be shared: response_cache.c */
 };
+
+static bool
+is_passed(enum failures failures, const char *error)
+{
+	if (failures == PASS_UNAVAILABLE)
+		return err_is_permission_denied(error) ||
+		    err_is_unknown_method(error);
+	return failures == PASS_OUTAGES && !err_is_denial(error);
+}
 
 static void
 on_answer(enum call_status status, const char *error, const uint8_t *body,
@@ -41,7 +56,8 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	struct api_call	*k = arg;
 	struct request	*r = k->r;
 	answered_fn	*fn = k->fn;
-	bool		 failures = k->failures, same = k->same;
+	enum failures	 failures = k->failures;
+	bool		 same = k->same;
 
 	request_on_cancel(r, NULL, NULL);
 	free(k);
@@ -51,7 +67,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		same_answer(r, fn, body, len);
 	else if (status == CALL_OK)
 		fn(r, body, len);
-	else if (failures && !err_is_denial(error))
+	else if (is_passed(failures, error))
 		fn(r, NULL, 0);
 	else {
 		/* Consul leaves these out when a query is not found. */
@@ -82,7 +98,7 @@ is_alike(const void *a, const void *b)
 static void
 ask_now(struct request *r, enum proc peer, const char *method,
     struct schema *schema, const void *obj, uint64_t timeout_ms,
-    answered_fn *fn, bool failures)
+    answered_fn *fn, enum failures failures)
 {
 	struct api_call	*k = xcalloc(1, sizeof(*k));
 
@@ -90,7 +106,7 @@ ask_now(struct request *r, enum proc peer, const char *method,
 	k->r = r;
 	k->fn = fn;
 	k->failures = failures;
-	k->same = peer == PROC_CATALOGD && !failures;
+	k->same = peer == PROC_CATALOGD && failures == PASS_NONE;
 	k->call = rpc_call_start(r->apid, &r->asker, peer, method, schema, obj,
 	    timeout_ms, on_answer, k, is_alike);
 	request_on_cancel(r, on_cancel, k);
@@ -104,7 +120,7 @@ struct judged_call {
 	void		*obj;
 	uint64_t	 timeout_ms;
 	answered_fn	*fn;
-	bool		 failures;
+	enum failures	 failures;
 };
 
 static void
@@ -142,7 +158,7 @@ is_judged_here(const struct request *r, enum proc peer, unsigned right)
 static void
 ask(struct request *r, enum proc peer, const char *method,
     struct schema *schema, const void *obj, uint64_t timeout_ms,
-    answered_fn *fn, bool failures)
+    answered_fn *fn, enum failures failures)
 {
 	unsigned		 right = method_find(method)->right;
 	struct judged_call	*c;
@@ -158,26 +174,41 @@ ask(struct request *r, enum proc peer, const char *method,
 	rights_need(r, right, on_judged, c, judged_call_free);
 }
 
-void
-ask_catalogd(struct request *r, const char *method, struct schema *schema,
-    const void *obj, answered_fn *fn)
+static uint64_t
+query_timeout_ms(const struct request *r)
 {
 	int64_t	most = r->apid->http.max_query_time;
 
 	if (most <= 0)
 		most = WAIT_MAX_NS;
 	/* A blocking read may take ?wait and a sixteenth of it. */
-	ask(r, PROC_CATALOGD, method, schema, obj, CALL_TIMEOUT_MS +
+	return CALL_TIMEOUT_MS +
 	    (uint64_t)(params_get(&r->params, "index") != NULL ||
 	    params_get(&r->params, "hash") != NULL ?
-	    (most + most / 16) / NS_PER_MS : 0), fn, false);
+	    (most + most / 16) / NS_PER_MS : 0);
+}
+
+void
+ask_catalogd(struct request *r, const char *method, struct schema *schema,
+    const void *obj, answered_fn *fn)
+{
+	ask(r, PROC_CATALOGD, method, schema, obj, query_timeout_ms(r), fn,
+	    PASS_NONE);
+}
+
+void
+probe_catalogd(struct request *r, const char *method, struct schema *schema,
+    const void *obj, answered_fn *fn)
+{
+	ask(r, PROC_CATALOGD, method, schema, obj, query_timeout_ms(r), fn,
+	    PASS_UNAVAILABLE);
 }
 
 void
 ask_catalogd_long(struct request *r, const char *method, struct schema *schema,
     const void *obj, answered_fn *fn)
 {
-	ask(r, PROC_CATALOGD, method, schema, obj, CALL_LONG_MS, fn, false);
+	ask(r, PROC_CATALOGD, method, schema, obj, CALL_LONG_MS, fn, PASS_NONE);
 }
 
 void
@@ -185,7 +216,7 @@ try_catalogd(struct request *r, const char *method, struct schema *schema,
     const void *obj, answered_fn *fn)
 {
 	ask(r, PROC_CATALOGD, method, schema, obj, CALL_TIMEOUT_MS, fn,
-	    true);
+	    PASS_OUTAGES);
 }
 
 void
@@ -193,7 +224,7 @@ ask_gossipd(struct request *r, const char *method, struct schema *schema,
     const void *obj, answered_fn *fn)
 {
 	ask(r, PROC_GOSSIPD, method, schema, obj, CALL_TIMEOUT_MS, fn,
-	    false);
+	    PASS_NONE);
 }
 
 void
@@ -201,7 +232,7 @@ try_gossipd(struct request *r, const char *method, struct schema *schema,
     const void *obj, answered_fn *fn)
 {
 	ask(r, PROC_GOSSIPD, method, schema, obj, CALL_TIMEOUT_MS, fn,
-	    true);
+	    PASS_OUTAGES);
 }
 
 void
@@ -217,7 +248,7 @@ ask_discod_with(struct request *r, const char *method, struct schema *schema,
     const void *obj, answered_fn *fn)
 {
 	ask(r, PROC_DISCOD, method, schema, obj, CALL_TIMEOUT_MS, fn,
-	    false);
+	    PASS_NONE);
 }
 
 bool

@@ -44,6 +44,12 @@ void try_catalogd(struct request *, const char *method, struct schema *,
     const void *obj, answered_fn *);
 void try_gossipd(struct request *, const char *method, struct schema *,
     const void *obj, answered_fn *);
+/*
+ * Like ask_catalogd(), but the callback gets a NULL body if the token lacks the
+ * permission, or if the server lacks the method.
+ */
+void probe_catalogd(struct request *, const char *method, struct schema *,
+    const void *obj, answered_fn *);
 
 /* Parses the query options and starts a read that has no other argument. */
 void ask_dc(struct request *, const char *method, answered_fn *);

@@ -10,6 +10,7 @@
 
 SCHEMA_DEFINE(mesh_usage, MESH_USAGE)
 SCHEMA_DEFINE(service_usage, SERVICE_USAGE)
+SCHEMA_DEFINE(indexed_usage, INDEXED_USAGE)
 
 void
 usage_count_add(struct usage_count *c, const struct node_service *s)

@@ -24,6 +24,11 @@ SCHEMA_DECLARE(mesh_usage, MESH_USAGE)
 	F(T, UINT, , nodes, "Nodes", 0, NULL)
 SCHEMA_DECLARE(service_usage, SERVICE_USAGE)
 
+#define INDEXED_USAGE(F, T)						\
+	F(T, MAP, service_usage, usage, "Usage", 0, NULL)		\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(indexed_usage, INDEXED_USAGE)
+
 /* Start with a zeroed struct. */
 struct usage_count {
 	struct service_usage usage;

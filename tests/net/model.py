@@ -489,6 +489,9 @@ class Model:
                 continue                # the agent has changed its rows meanwhile
             for (name, request), a, b in zip(reads, first, second):
                 self.sent["pairs"] += 1
+                # That permission covers the counts of the whole catalog.
+                if name == "GET /v1/operator/usage" and token.may("read", "operator"):
+                    continue
                 # A hidden entry denies a read of its name in another letter case.
                 if re.search(DENIED, repr(a)) and any(
                         word != other and word.lower() == other.lower()

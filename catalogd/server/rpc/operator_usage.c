@@ -1,6 +1,6 @@
 /*
- * Operator.Usage, which Consul's clients call for /v1/operator/usage.  With
- * Global, the server asks the other datacenters in turn, and fails if one does.
+ * Operator.Usage, which agents call for /v1/operator/usage.  With Global, the
+ * server asks the other datacenters in turn, and fails if one does.
  */
 #include <sys/param.h>
 
@@ -12,12 +12,6 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "common/response/usage.h"
-
-#define INDEXED_USAGE(F, T)						\
-	F(T, MAP, service_usage, usage, "Usage", 0, NULL)		\
-	QUERY_META(F, T)
-SCHEMA_DECLARE(indexed_usage, INDEXED_USAGE)
-SCHEMA_DEFINE(indexed_usage, INDEXED_USAGE)
 
 static void
 operator_usage_depends(struct server *srv, const void *req, struct depends *d)
