@@ -98,16 +98,14 @@ judge_upstream(const struct proxy_upstream *u, struct seen *seen,
 }
 
 static void
-judge_path(const struct expose_path *p, struct seen *seen, struct strs *out)
+judge_path(const struct expose_path *p, void **ports, struct strs *out)
 {
 	const char	*path = str_or(p->path, "");
 	const char	*protocol = str_or(p->protocol, "");
 
 	if (*path == '\0')
 		fault(out, "expose.paths: empty path exposed");
-	if (!first_of(&seen->a, "%s", path))
-		fault(out, "expose.paths: duplicate paths exposed");
-	if (!first_of(&seen->b, "%lld", (long long)p->listener_port))
+	if (!first_of(ports, "%lld", (long long)p->listener_port))
 		fault(out, "expose.paths: duplicate listener ports exposed");
 	if (p->listener_port <= 0 || p->listener_port > 65535)
 		fault(out, "expose.paths: invalid listener port: %lld",
@@ -124,7 +122,8 @@ judge_lists(const struct proxy_config *p, struct strs *out)
 {
 	struct proxy_upstream	 u;
 	struct expose_path	 path;
-	struct seen		 us = { 0 }, ps = { 0 };
+	struct seen		 us = { 0 };
+	void			*ports = NULL;
 	struct rbuf		 r;
 	size_t			 n;
 
@@ -143,13 +142,12 @@ judge_lists(const struct proxy_config *p, struct strs *out)
 			fault(out, "expose.paths: a path is malformed");
 			break;
 		}
-		judge_path(&path, &ps, out);
+		judge_path(&path, &ports, out);
 		schema_clear(&expose_path_schema, &path);
 	}
 	tdestroy(us.a, free);
 	tdestroy(us.b, free);
-	tdestroy(ps.a, free);
-	tdestroy(ps.b, free);
+	tdestroy(ports, free);
 }
 
 static void

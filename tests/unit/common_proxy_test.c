@@ -215,7 +215,7 @@ START_TEST(same_is_what_says_the_same)
 }
 END_TEST
 
-START_TEST(long_paths_are_compared_in_full)
+START_TEST(exposed_paths_may_repeat_but_not_their_ports)
 {
 	struct proxy_config	 p;
 	struct strs		 got = { 0 };
@@ -224,11 +224,12 @@ START_TEST(long_paths_are_compared_in_full)
 	xasprintf(&text, "{\"DestinationServiceName\":\"a\",\"Expose\":"
 	    "{\"Paths\":[{\"Path\":\"/%0900d\",\"ListenerPort\":1},"
 	    "{\"Path\":\"/%0900d\",\"ListenerPort\":2},"
-	    "{\"Path\":\"/%0900d\",\"ListenerPort\":3}]}}", 1, 2, 1);
+	    "{\"Path\":\"/%0900d\",\"ListenerPort\":2}]}}", 1, 1, 2);
 	from_json(text, &p);
 	ck_assert_int_eq(proxy_translate(&p, why, sizeof(why)), 0);
 	proxy_faults("connect-proxy", true, false, &p, &got);
 	ck_assert_uint_eq(got.n, 1);
+	ck_assert_ptr_nonnull(strstr(got.item[0], "duplicate listener ports"));
 	strs_clear(&got);
 	schema_clear(&proxy_config_schema, &p);
 	free(text);
@@ -242,4 +243,4 @@ UNIT_MAIN("common_proxy",
     what_is_no_proxy_is_named,
     what_consuls_servers_refuse_is_known,
     same_is_what_says_the_same,
-    long_paths_are_compared_in_full)
+    exposed_paths_may_repeat_but_not_their_ports)

@@ -114,7 +114,9 @@ fold_checks(struct register_request *req)
 	for (i = 0; i < req->checks.n; i++) {
 		c = &req->checks.item[i];
 		health_check_defaults(c);
-		if (str_empty(c->node))
+		/* The store compares the two names exactly. */
+		if (str_empty(c->node) ||
+		    strcasecmp(c->node, str_or(req->node, "")) == 0)
 			str_set(&c->node, req->node);
 		if (str_empty(c->type))
 			str_set(&c->type, type_of(&c->definition));
