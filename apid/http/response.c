@@ -181,9 +181,8 @@ on_give(void *arg, uint64_t at, char *buf, size_t max)
 	    n == -2 ? (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR : n;
 }
 
-/* Returns true if the response gets http_config.response_headers. */
-static bool
-has_configured(const struct request *r)
+bool
+response_has_configured(const struct request *r)
 {
 	return r->route != NULL || consul_version_has(r->apid->agent.version,
 	    CONSUL_ALL_RESPONSE_HEADERS);
@@ -195,7 +194,7 @@ put_headers(const struct request *r, struct MHD_Response *resp)
 	const struct strmap	*extra = &r->apid->http.response_headers;
 	const char		*name, *value;
 	size_t			 i, at = 0;
-	bool			 with_extra = has_configured(r);
+	bool			 with_extra = response_has_configured(r);
 
 	if (r->type != NULL)
 		MHD_add_response_header(resp, "Content-Type", r->type);
@@ -459,7 +458,7 @@ is_too_long(const struct request *r)
 	if ((r->method & M_WRITES) != 0 && r->route != NULL)
 		return false;
 	return r->head_bytes + r->headers.len +
-	    (has_configured(r) ? configured_size(r->apid) : 0) >
+	    (response_has_configured(r) ? configured_size(r->apid) : 0) >
 	    REQUEST_HEAD_MAX + FIELDS_ROOM;
 }
 

@@ -45,6 +45,8 @@ bool response_has_room(struct request *);
 void response_send_long_head(struct MHD_Connection *, unsigned status);
 /* The same for a request, with status 414 or 431.  Returns MHD_NO, to close. */
 enum MHD_Result response_refuse_long_head(struct request *);
+/* Returns true if the response gets http_config.response_headers. */
+bool response_has_configured(const struct request *);
 /* Passes the response of an answered request to the library. */
 enum MHD_Result response_queue(struct request *);
 /* Adds to give_bytes of a response with a source.  It can cut off others. */

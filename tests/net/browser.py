@@ -78,10 +78,30 @@ def below_a_path():
     told.within("the API can still be at the root", lambda: "node1" in b.text())
 
 
+def open_frame(portal):
+    b.go("/", portal)
+    b.js("""const frame = document.createElement("iframe");
+            Object.assign(frame, { src: arguments[0], width: 1100, height: 700 });
+            document.body.append(frame);
+            return new Promise(done => frame.onload = () => done());""", AGENT + "/ui/#/nodes")
+    call("POST", b.at + "/frame", {"id": 0})
+
+
+def frames():
+    open_frame("http://desk.example:90")
+    told.within("the site's portal shows the UI in a frame", lambda: "node1" in b.text())
+    open_frame("http://stranger.example:90")
+    where = b.js("return location.href")
+    told.told(where.startswith("chrome-error:"), "another site cannot", where)
+
+
 try:
-    strangers()
-    rebound()
-    own()
-    below_a_path()
+    if sys.argv[1:] == ["frames"]:
+        frames()
+    else:
+        strangers()
+        rebound()
+        own()
+        below_a_path()
 finally:
     b.quit()
