@@ -3,7 +3,8 @@
  * retry_join in both pools, and the other servers of this datacenter, which a
  * server brings into the WAN pool (gossip.md 11.1).
  *
- *	start_join	once; if nobody is reached the suite does not start
+ *	start_join	once; if nobody is reached the suite does not start.
+ *			With CONSUL_JOIN_RETRIES, retry_join then takes over
  *	retry_join	until somebody is reached, or retry_max times; without
  *			that limit if the suite was up already.  Lists often
  *			name this node, too, which does not count.  On a client
@@ -32,6 +33,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/join/cloud_query.h"
+#include "common/response/consul_version.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/reunion.h"
@@ -271,17 +273,16 @@ retry_join_has_ended(const struct pool *p)
 	return r->found && !r->running && !ev_timer_pending(r->timer);
 }
 
-/* Adds the remembered servers to retry_join.  Returns false if it has all. */
+/* Adds addresses to retry_join.  Returns false if it has all of them. */
 static bool
-add_fallback(struct pool *p)
+add_addresses(struct pool *p, const struct strs *more)
 {
-	const struct strs	*known = &p->g->conf.fallback_join;
-	struct strs		*addrs = &p->retry_join.addrs;
-	size_t			 i, before = addrs->n;
+	struct strs	*addrs = &p->retry_join.addrs;
+	size_t		 i, before = addrs->n;
 
-	for (i = 0; i < known->n; i++)
-		if (!strs_has(addrs, known->item[i]))
-			strs_add(addrs, known->item[i]);
+	for (i = 0; i < more->n; i++)
+		if (!strs_has(addrs, more->item[i]))
+			strs_add(addrs, more->item[i]);
 	return addrs->n > before;
 }
 
@@ -299,7 +300,8 @@ retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 		set_settled(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
-	if (others == 0 && r == &p->g->lan.retry_join && add_fallback(p)) {
+	if (others == 0 && r == &p->g->lan.retry_join &&
+	    add_addresses(p, &p->g->conf.fallback_join)) {
 		log_info("%s: also trying the servers that this node remembers",
 		    r->what);
 		ev_timer_set(r->timer, 0);
@@ -426,6 +428,32 @@ rejoin_start(struct pool *p)
 
 /* ---- start_join ---- */
 
+static const struct strs *
+start_join_list(const struct pool *p)
+{
+	return p->wan ? &p->g->conf.start_join_wan : &p->g->conf.start_join;
+}
+
+/*
+ * Leaves the addresses of start_join to retry_join.  If that has none of its
+ * own, the attempt that has just ended counts as its first.
+ */
+static void
+start_join_retry(struct pool *p, unsigned joined, const char *text)
+{
+	struct retry	*r = &p->retry_join;
+
+	(void)add_addresses(p, start_join_list(p));
+	if (r->timer != NULL) {
+		log_info("no other member could be reached; adding the "
+		    "addresses of start_join%s to %s", p->wan ? "_wan" : "",
+		    r->what);
+		return;
+	}
+	r->timer = ev_timer_new(p->g->ev, retry_again, r);
+	retry_done(p, joined, 0, text, r);
+}
+
 static void
 start_join_done(struct pool *p, unsigned joined, unsigned others,
     const char *text, void *arg)
@@ -437,7 +465,10 @@ start_join_done(struct pool *p, unsigned joined, unsigned others,
 	first_join_ended(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
-	if (joined > 0)
+	if (others == 0 &&
+	    consul_version_has(p->g->agent.version, CONSUL_JOIN_RETRIES))
+		start_join_retry(p, joined, text);
+	else if (joined > 0)
 		log_info("%s: reached %u", what, joined);
 	else if (p->clash[0] != '\0')
 		log_errorx("%s: no member could be reached except %s", what,
@@ -468,10 +499,9 @@ static void
 pool_joins(struct pool *p)
 {
 	const struct conf_gossip	*c = &p->g->conf;
-	const struct strs		*list;
+	const struct strs		*list = start_join_list(p);
 
 	rejoin_start(p);
-	list = p->wan ? &c->start_join_wan : &c->start_join;
 	if (list->n > 0) {
 		p->g->start_joins++;
 		p->g->first_joins += !p->wan;

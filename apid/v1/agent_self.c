@@ -310,11 +310,14 @@ void
 ep_agent_version(struct request *r)
 {
 	struct jw	*jw = json_of(r);
+	const char	*version = r->apid->agent.version;
 
 	jw_obj(jw);
 	pair(jw, "SHA", "");
 	pair(jw, "BuildDate", BUILD_DATE);
-	pair(jw, "HumanVersion", DISCO_BUILD);
+	pair(jw, "HumanVersion",
+	    consul_version_has(version, CONSUL_HUMAN_VERSION) ? version :
+	    DISCO_BUILD);
 	pair(jw, "FIPS", "");
 	jw_end_obj(jw);
 	reply_json(r, jw);

@@ -118,7 +118,10 @@ static void
 debug_connect(struct jw *jw, const struct values *v, const struct config *c)
 {
 	(void)c;
-	jw_bool(jw, tls_connect_enabled(v));
+	/* A client does not use the key, so only its report has the default. */
+	jw_bool(jw, tls_connect_enabled(v) || (!v_bool(v, KEY_SERVER) &&
+	    !v_set(v, KEY_CONNECT) &&
+	    consul_version_has(v_str(v, KEY_VERSION), CONSUL_CONNECT_DEFAULT)));
 }
 
 static void
