@@ -360,12 +360,25 @@ put_web() { # NODE ADDRESS [STATUS]: an instance that is nobody's agent's
 	    \"Check\": { \"CheckID\": \"c\", \"ServiceID\": \"web\", \"Status\": \"${3:-passing}\" } }"
 }
 
+# strictly COMMAND...: runs the command of a negative check, so that a shell function
+# cannot hide a failure.  A pipeline fails if any of its commands does.  The function also
+# fails as soon as a program is missing (127) or crashes (SIGILL, SIGTRAP, SIGABRT, SIGBUS,
+# SIGFPE or SIGSEGV), even before "|| true".
+strictly() (
+	set -o pipefail -o functrace
+	trap 'case $? in 127 | 13[2-69]) exit $? ;; esac' DEBUG
+	"$@"
+)
 # is WANT COMMAND...: is this the command's output?  A command that is to print
 # nothing must also succeed.
 is() {
 	local want=$1 got
 	shift
-	got=$("$@") || [ -n "$want" ] || { echo "it failed: $*"; return 1; }
+	if [ -n "$want" ]; then
+		got=$("$@")
+	else
+		got=$(strictly "$@") || { echo "status $?: $*"; return 1; }
+	fi
 	[ "$got" = "$want" ] || { echo "'$got', not '$want': $*"; return 1; }
 }
 like() { # JQ-EXPRESSION COMMAND...
@@ -414,7 +427,7 @@ no_process() { exits 1 pgrep "$@"; }
 omits() {
 	local regex=$1 got
 	shift
-	got=$("$@") || { echo "status $?: $*"; return 1; }
+	got=$(strictly "$@") || { echo "status $?: $*"; return 1; }
 	no_match -E -e "$regex" <<<"$got"
 }
 # differ A B: are both values there, and not the same?
