@@ -1,7 +1,8 @@
 /*
  * Conversion of HCL's syntax tree (hcl_parse.h) into a JSON tree.
  *
- * What a repeated key means is HCL's: objects gather, other values replace.
+ * What a repeated key means is HCL's: blocks and lists are joined, and any
+ * other value replaces the earlier one.
  */
 #include <bsd/string.h>
 #include <ctype.h>
@@ -67,7 +68,25 @@ take_place(struct json *old, struct json *j)
 	json_free(j);
 }
 
-/* Takes key and value.  A second block makes a list of both. */
+static bool
+is_block_or_list(const struct json *j)
+{
+	return j->type == JSON_OBJECT || j->type == JSON_ARRAY;
+}
+
+/* Moves the items of a list to the end of another, and frees the list. */
+static void
+append_items(struct json *to, struct json *list)
+{
+	if (list->child != NULL) {
+		append(to, list->child);
+		to->last = list->last;
+	}
+	list->child = list->last = NULL;
+	json_free(list);
+}
+
+/* Takes key and value.  A second block or list makes one list of both. */
 static void
 put_member(struct json *obj, char *key, struct json *val)
 {
@@ -81,8 +100,7 @@ put_member(struct json *obj, char *key, struct json *val)
 		append(obj, val);
 		return;
 	}
-	if (val->type != JSON_OBJECT || !old->truth ||
-	    (old->type != JSON_OBJECT && old->type != JSON_ARRAY)) {
+	if (!is_block_or_list(old) || !is_block_or_list(val)) {
 		val->key = key;
 		take_place(old, val);
 		return;
@@ -96,7 +114,10 @@ put_member(struct json *obj, char *key, struct json *val)
 		old->type = JSON_ARRAY;
 		old->child = old->last = first;
 	}
-	append(old, val);
+	if (val->type == JSON_ARRAY)
+		append_items(old, val);
+	else
+		append(old, val);
 }
 
 /* ---- conversion ---- */

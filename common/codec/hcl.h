@@ -11,7 +11,7 @@
 
 /*
  * NULL on error, with one line in err ("line 3, column 7: ...").  A block is
- * an object, one that stands there more than once a list of them; of any
+ * an object.  The blocks and lists of a repeated key become one list; of any
  * other value the last one counts.  `truth` marks an object that a list may be
  * meant by (hcl_as_lists()).  A text that begins with { is JSON.  Bounds are
  * those of json_parse().

@@ -2,7 +2,7 @@
  * The parser of HCL: tokens into a syntax tree.
  *
  *	HCL	member	= key "=" value | key { key } "{" { member [ "," ] } "}"
- *		list	= "[" [ value { "," value } [ "," ] ] "]"
+ *		list	= "[" [ value ] { "," [ value ] } "]"
  *	JSON	as usual; but a text that ends early is whole, and what follows
  *		a member without a comma does not count
  *
@@ -310,7 +310,7 @@ read_list(struct parser *p, unsigned depth)
 	bool			 full = false;
 
 	while (take(p) != TEXT_RBRACK) {
-		if (p->tok.type == TEXT_COMMA && (full || !p->scan.strict)) {
+		if (p->tok.type == TEXT_COMMA) {
 			full = false;
 			(void)look(p);
 			if (p->line != NULL && list->last != NULL &&

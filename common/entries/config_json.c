@@ -9,6 +9,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
+#include "common/codec/loose.h"
 #include "common/entries/config_entry.h"
 #include "common/entries/config_names.h"
 #include "common/entries/config_validate.h"
@@ -69,6 +70,15 @@ list_to_object(struct json *j)
 	}
 }
 
+static void
+convert_list(struct json *j, enum json_type item)
+{
+	loose_convert(j, JSON_ARRAY);
+	if (j->type == JSON_ARRAY)
+		for (j = j->child; j != NULL; j = j->next)
+			loose_convert(j, item);
+}
+
 /* Corrects the name and the shape of a value that no schema describes. */
 static void
 conform_any(const char *kind, struct json *j)
@@ -81,7 +91,13 @@ conform_any(const char *kind, struct json *j)
 			return;
 		json_set_key(j, name);
 	}
-	if (shape == CONFIG_OBJECTS && j->type == JSON_OBJECT)
+	if (shape == CONFIG_BOOL || shape == CONFIG_NUMBER)
+		loose_convert(j, shape == CONFIG_BOOL ? JSON_BOOL : JSON_NUMBER);
+	else if (shape == CONFIG_STRINGS)
+		convert_list(j, JSON_STRING);
+	else if (shape == CONFIG_NUMBERS)
+		convert_list(j, JSON_NUMBER);
+	else if (shape == CONFIG_OBJECTS && j->type == JSON_OBJECT)
 		object_to_list(j);
 	else if (shape != CONFIG_OBJECTS && j->type == JSON_ARRAY &&
 	    (j->child != NULL || shape == CONFIG_USER_MAP))
@@ -100,14 +116,20 @@ conform_scalar(struct reader *rd, enum schema_kind kind, struct json *j,
 
 	if (rd->error != NULL)
 		return;
+	if (kind == K_STR)
+		loose_convert(j, JSON_STRING);
+	else if (kind == K_BOOL)
+		loose_convert(j, JSON_BOOL);
+	else if (kind == K_INT || kind == K_UINT || kind == K_DOUBLE)
+		loose_convert(j, JSON_NUMBER);
+	else if (kind == K_DUR)		/* text with a unit, or nanoseconds */
+		loose_value(j, JSON_NUMBER);
 	if (kind == K_STR && j->type == JSON_OBJECT)
 		xasprintf(&rd->error, DECODE_ERROR "'%s' expected type "
 		    "'string', got unconvertible type 'map[string]interface "
 		    "{}', value: 'map[%s]'", path, j->child ? "..." : "");
-	else if (kind == K_STR && j->type == JSON_NUMBER)
-		j->type = JSON_STRING;
 	else if ((kind == K_INT || kind == K_UINT) && j->type == JSON_STRING)
-		j->type = JSON_NUMBER;
+		j->type = JSON_NUMBER;	/* the decoder also takes "" and " 1" */
 	else if (kind == K_DUR && j->type == JSON_STRING &&
 	    dur_parse(j->str, &ns) == -1) {
 		dur_fault(j->str, why, sizeof(why));
@@ -126,6 +148,8 @@ conform_value(struct reader *rd, enum schema_kind kind,
 
 	if (kind == K_LIST && j->type == JSON_OBJECT)
 		object_to_list(j);
+	else if (kind == K_STRS)
+		loose_convert(j, JSON_ARRAY);
 	else if ((is_struct || kinds[kind].shape == SHAPE_MAP) &&
 	    j->type == JSON_ARRAY)
 		list_to_object(j);

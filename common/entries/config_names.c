@@ -8,39 +8,56 @@
 #include "common/entries/config_names.h"
 
 static const char *const singles[] = {
-	"AccessLogs", "ACL", "Addresses", "Audiences", "AutoConfig",
-	"BaseInterval", "CaCertificateProviderInstance", "CacheConfig",
-	"CacheDuration", "Catalog", "Certificate", "CertificateName",
-	"CertResource", "CipherSuites", "ClockSkewSeconds", "ClusterName",
-	"ConfigEntry", "ConnectCA", "ConnectTimeout", "ConsulVersion", "Cookie",
-	"Coordinate", "Datacenter", "DataPlane", "Default",
-	"DefaultForFailover", "Destination", "DisableListenerLogs",
-	"DiscoveryChain", "DiscoveryType", "DNS", "Enabled",
+	"AccessLogs", "ACL", "AutoConfig", "BaseInterval",
+	"CaCertificateProviderInstance", "CacheConfig", "CacheDuration",
+	"Catalog", "Certificate", "CertificateName", "CertResource",
+	"ClusterName", "ConfigEntry", "ConnectCA", "ConnectTimeout",
+	"ConsulVersion", "Cookie", "Coordinate", "Datacenter", "DataPlane",
+	"Default", "Destination", "DiscoveryChain", "DiscoveryType", "DNS",
 	"EnvironmentVariable", "EnvoyVersion", "FailoverPolicy",
-	"FederationState", "FetchAsynchronously", "Filename", "Filters",
-	"Forward", "Forwarding", "Header", "HeaderName",
-	"HeadersWithUnderscoresAction", "Health", "Hostname", "Hostnames",
-	"HTTP", "IdleTimeout", "IncludeLocal", "Incoming", "InlineBytes",
-	"InlineString", "InsecureDisablePathNormalization", "InstanceLevel",
-	"InstanceName", "Intention", "Internal", "Issuer", "JSONFormat",
-	"JSONWebKeySet", "JWKS", "JWKSCluster", "JWT", "Kind", "KV", "Local",
-	"Match", "MaxInterval", "MaxVersion", "MergeSlashes", "Method",
-	"MinVersion", "Mode", "Name", "Namespace", "NumRetries", "Outgoing",
-	"Override", "PadForwardPayloadHeader", "Partition", "Path", "PathExact",
-	"PathPrefix", "PathRegex", "PathWithEscapedSlashesAction", "Peer",
-	"Peering", "PeerStream", "PeerThroughMeshGateways", "Policy", "Port",
-	"PreparedQuery", "PrioritizeByLocality", "PrivateKey", "Protocol",
-	"QueryParam", "RateLimits", "ReadRate", "Regions", "Remote", "Remove",
-	"RequestHeaders", "RequestNormalization", "RequestsMaxBurst",
-	"RequestsPerSecond", "RequestTimeout", "RequestTimeoutMs", "Required",
-	"Resource", "ResponseFilters", "ResponseHeaders", "RetryFilter",
-	"RetryOn", "RetryOnConnectFailure", "RetryOnStatusCodes", "RetryPolicy",
-	"RetryPolicyBackOff", "SamenessGroup", "SanitizeXForwardedClientCert",
-	"SDS", "SectionName", "ServerDiscovery", "Service", "ServiceSubset",
-	"Session", "Size", "Subscribe", "Tenancy", "TextFormat",
-	"TimeoutFilter", "TLS", "TLSCertificates", "TLSMaxVersion",
-	"TLSMinVersion", "TrustedCA", "Txn", "Type", "URI", "URLRewrite",
-	"Value", "ValuePrefix", "Weight", "WriteRate", NULL
+	"FederationState", "Filename", "Filters", "Forward", "Forwarding",
+	"Header", "HeaderName", "HeadersWithUnderscoresAction", "Health",
+	"Hostname", "HTTP", "IdleTimeout", "Incoming", "InlineBytes",
+	"InlineString", "InstanceLevel", "InstanceName", "Intention",
+	"Internal", "Issuer", "JSONFormat", "JSONWebKeySet", "JWKS",
+	"JWKSCluster", "JWT", "Kind", "KV", "Local", "Match", "MaxInterval",
+	"MaxVersion", "Method", "MinVersion", "Mode", "Name", "Namespace",
+	"Outgoing", "Override", "Partition", "Path", "PathExact", "PathPrefix",
+	"PathRegex", "PathWithEscapedSlashesAction", "Peer", "Peering",
+	"PeerStream", "Policy", "PreparedQuery", "PrioritizeByLocality",
+	"PrivateKey", "Protocol", "QueryParam", "RateLimits", "Remote",
+	"RequestHeaders", "RequestNormalization", "RequestTimeout", "Resource",
+	"ResponseFilters", "ResponseHeaders", "RetryFilter", "RetryPolicy",
+	"RetryPolicyBackOff", "SamenessGroup", "SDS", "SectionName",
+	"ServerDiscovery", "Service", "ServiceSubset", "Session", "Subscribe",
+	"Tenancy", "TextFormat", "TimeoutFilter", "TLS", "TLSCertificates",
+	"TLSMaxVersion", "TLSMinVersion", "TrustedCA", "Txn", "Type", "URI",
+	"URLRewrite", "Value", "ValuePrefix", NULL
+};
+
+static const char *const bools[] = {
+	"DefaultForFailover", "DisableListenerLogs", "Enabled",
+	"FetchAsynchronously", "IncludeLocal",
+	"InsecureDisablePathNormalization", "MergeSlashes",
+	"PadForwardPayloadHeader", "PeerThroughMeshGateways", "Required",
+	"RetryOnConnectFailure", "SanitizeXForwardedClientCert", NULL
+};
+
+static const char *const numbers[] = {
+	"ClockSkewSeconds", "Consecutive5xx", "ConsecutiveGatewayFailure",
+	"EnforcingConsecutive5xx", "EnforcingConsecutiveGatewayFailure",
+	"MaxEjectionPercent", "MaxRequestHeadersKB", "NumRetries", "Port",
+	"ReadRate", "RequestsMaxBurst", "RequestsPerSecond", "RequestTimeoutMs",
+	"Size", "Weight", "WriteRate", NULL
+};
+
+static const char *const string_lists[] = {
+	"Addresses", "Audiences", "CipherSuites", "Hostnames", "Regions",
+	"Remove", "RetryOn", NULL
+};
+
+static const char *const number_lists[] = {
+	"RetryOnStatusCodes", NULL
 };
 
 static const char *const lists[] = {
@@ -77,6 +94,10 @@ config_name_find(const char *kind, const char *key, enum config_shape *shape)
 {
 	static const char *const *const	 names[] = {
 		[CONFIG_SINGLE] = singles,
+		[CONFIG_BOOL] = bools,
+		[CONFIG_NUMBER] = numbers,
+		[CONFIG_STRINGS] = string_lists,
+		[CONFIG_NUMBERS] = number_lists,
 		[CONFIG_OBJECTS] = lists,
 		[CONFIG_USER_MAP] = user_maps
 	};

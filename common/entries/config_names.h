@@ -11,7 +11,11 @@
 #include <stdbool.h>
 
 enum config_shape {
-	CONFIG_SINGLE,		/* one object, or a value without fields */
+	CONFIG_SINGLE,		/* one object, or a string */
+	CONFIG_BOOL,
+	CONFIG_NUMBER,
+	CONFIG_STRINGS,		/* a list of strings */
+	CONFIG_NUMBERS,		/* a list of numbers */
 	CONFIG_OBJECTS,		/* a list of objects */
 	CONFIG_USER_MAP		/* an object whose keys users choose */
 };

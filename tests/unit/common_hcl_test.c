@@ -48,7 +48,13 @@ static const struct { const char *hcl, *json; } same[] = {
 	  "{\"service\":[{\"web\":{\"port\":1}},"
 	  "{\"db\":{\"x\":{\"port\":2}}}]}" },
 	{ "a = 1 a = 2 b { c = 1 } b = 3 d = [1] d { e = 1 }",
-	  "{\"a\":2,\"b\":3,\"d\":{\"e\":1}}" },
+	  "{\"a\":2,\"b\":3,\"d\":[1,{\"e\":1}]}" },
+	{ "a = [1] a = [] a = [2, 3] a = [4]", "{\"a\":[1,2,3,4]}" },
+	{ "a = [] a { b = 1 } a = [{ b = 2 }]",
+	  "{\"a\":[{\"b\":1},{\"b\":2}]}" },
+	{ "a { b = 1 } a = [{ b = 2 }] a { b = 3 }",
+	  "{\"a\":[{\"b\":1},{\"b\":2},{\"b\":3}]}" },
+	{ "a = [, 1,, 2,,] b = [,]", "{\"a\":[1,2],\"b\":[]}" },
 	{ "a = true a { b = 1 }", "{\"a\":{\"b\":1}}" },
 	{ "a = \"q\\\"\\\\\\n\\t\\x41\\101\\u00e9\\U0001F600\"",
 	  "{\"a\":\"q\\\"\\\\\\n\\tAA\xc3\xa9\xf0\x9f\x98\x80\"}" },
@@ -91,7 +97,6 @@ static const struct { const char *hcl, *err; } bad[] = {
 	{ "a { b = } }", "line 1, column 9: expected a value, found \"}\"" },
 	{ "a = [1 2]", "line 1, column 8: expected \",\" or \"]\", found "
 	  "\"2\"" },
-	{ "a = [1,,2]", "line 1, column 8: expected a value, found \",\"" },
 	{ "a = \"x\nb = 1", "line 1, column 5: the string has no closing "
 	  "quote" },
 	{ "a = \"\\q\"", "line 1, column 5: the string has an invalid escape "
