@@ -498,6 +498,8 @@ elect(struct world *w)
 		m.term = 2;
 		m.flags = PEER_GRANTED | (i == 0 ? PEER_PRE_VOTE : 0);
 		rcore_receive(w->c, ++w->now, 2, &m);
+		if (rcore_nservers(w->c) > 3)
+			rcore_receive(w->c, w->now, 3, &m);
 	}
 	ck_assert(rcore_state(w->c) == RCORE_LEADER);
 }
@@ -774,6 +776,7 @@ END_TEST
 START_TEST(paused_leader_sends_heartbeats_but_confirms_no_old_state)
 {
 	struct peer_msg m = { .type = PEER_CONFIRMED };
+	struct witness said = { .server = 2, .leader = 1 };
 	struct world w;
 
 	setup(&w, 1, 3, 3);
@@ -795,7 +798,10 @@ START_TEST(paused_leader_sends_heartbeats_but_confirms_no_old_state)
 	ck_assert_uint_gt(w.nsent, 0);
 	ck_assert_uint_eq(w.applied, 2);
 	ck_assert_uint_lt(rcore_confirmed(w.c), m.number);
+	said.term = m.term;
+	ck_assert(!rcore_witnessed(w.c, &said));
 	rcore_resume(w.c, ++w.now);
+	ck_assert(rcore_witnessed(w.c, &said));
 	ck_assert_ptr_eq(w.done, &w);
 	ck_assert_uint_eq(rcore_confirmed(w.c), m.number);
 	rcore_free(w.c);
@@ -803,6 +809,41 @@ START_TEST(paused_leader_sends_heartbeats_but_confirms_no_old_state)
 	setup(&w, 1, 2, 1);
 	ck_assert(!rcore_pause(w.c));
 	rcore_free(w.c);
+}
+END_TEST
+
+START_TEST(witness_counts_as_one_vote_in_the_present_term)
+{
+	static const struct {
+		unsigned servers, voters, sender;
+		bool accepted;
+	} t[] = {
+		{ 3, 3, 2, true }, { 2, 2, 2, true }, { 4, 3, 3, true },
+		{ 4, 3, 4, false }, { 4, 4, 2, false }, { 5, 5, 2, false },
+		{ 3, 3, 1, false }, { 3, 3, 9, false }
+	};
+	struct witness said;
+	struct world w;
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		setup(&w, 1, t[i].servers, t[i].voters);
+		elect(&w);
+		said = (struct witness){ .server = t[i].sender, .leader = 1,
+		    .term = rcore_term(w.c) };
+		ck_assert(!rcore_witnessed(w.c, &said));
+		rcore_persisted(w.c, ++w.now, 2);
+		for (unsigned id = 2; id <= t[i].servers; id++)
+			appended(&w, id, 2);
+		ck_assert(rcore_established(w.c));
+		ck_assert(rcore_witnessed(w.c, &said) == t[i].accepted);
+		said.term++;
+		ck_assert(!rcore_witnessed(w.c, &said));
+		said.term--;
+		said.leader = 9;
+		ck_assert(!rcore_witnessed(w.c, &said));
+		ck_assert_uint_eq(rcore_witness(w.c).server, 0);
+		rcore_free(w.c);
+	}
 }
 END_TEST
 
@@ -1335,6 +1376,7 @@ UNIT_MAIN("catalogd_raft_core",
     leadership_is_confirmed_by_a_majority_asked_after,
     confirmation_asks_only_the_quickest_quorum,
     paused_leader_sends_heartbeats_but_confirms_no_old_state,
+    witness_counts_as_one_vote_in_the_present_term,
     followers_are_told_at_once_what_is_committed,
     who_takes_no_entries_is_sent_one_at_a_time,
     stranger_neither_raises_the_term_nor_deposes_a_leader,

@@ -74,7 +74,8 @@ deliver(struct sim *s, struct packet *p)
 	const char *why;
 	size_t kept;
 
-	if (!n->up || s->side[p->from] != s->side[p->to] ||
+	if (!n->up || s->now < n->paused_until ||
+	    s->side[p->from] != s->side[p->to] ||
 	    (s->conf.ordered && p->link != s->link[p->from][p->to]))
 		return;
 	if (p->snap != NULL) {
@@ -197,6 +198,18 @@ confirm(struct node *n)
 	n->confirm_number = rcore_confirm(n->c, n->sim->now);
 }
 
+/* Some followers stop too, and so go on naming this leader in their reads. */
+static void
+pause_leader(struct node *n)
+{
+	struct sim *s = n->sim;
+
+	n->paused_until = s->now + rng_below(&s->rng, 8 * ELECTION_MS);
+	for (unsigned i = 0; i < s->conf.servers; i++)
+		if (sim_chance(s, 4))
+			s->node[i].paused_until = n->paused_until;
+}
+
 static void
 leader_events(struct node *n)
 {
@@ -210,6 +223,8 @@ leader_events(struct node *n)
 		change_membership(n);
 	if (s->conf.faults && sim_chance(s, 3000))
 		(void)rcore_transfer(n->c, s->now, 0);
+	if (s->conf.pauses && s->conf.faults && sim_chance(s, 600))
+		pause_leader(n);
 }
 
 static int
@@ -315,6 +330,8 @@ sim_step(struct sim *s)
 	network_run(s);
 	sim_reads_run(s);
 	for (i = 0; i < s->conf.servers; i++) {
+		if (s->now < s->node[i].paused_until)
+			continue;
 		if (s->node[i].up)
 			node_turn(&s->node[i]);
 		else if (s->now >= s->node[i].down_until)

@@ -35,6 +35,8 @@ struct sim_conf {
 	bool		 ordered;	/* as connections are; else anything goes */
 	bool		 faults;
 	bool		 membership;	/* changes */
+	/* Leaders stop without noticing, and are deposed meanwhile. */
+	bool		 pauses;
 	/* A server that acknowledges before it is durable: must be found. */
 	bool		 lies;
 	/* A leader that commits by counting, whatever the term: likewise. */

@@ -67,6 +67,7 @@ struct node {
 	int	 i;
 	bool	 up;
 	uint64_t down_until;
+	uint64_t paused_until;	/* It has no timers and hears no Raft. */
 	struct rcore *c;
 	/* on disk */
 	uint64_t term, vote;

@@ -126,22 +126,36 @@ START_TEST(acknowledging_before_it_is_durable_is_found)
 }
 END_TEST
 
-/* The controls for forwarded reads. */
+/* These runs have one to five voters, and servers without a vote. */
+static const struct sim_conf with_pauses = { .servers = 5, .first = 3,
+    .ms = 10000, .ordered = true, .faults = true, .membership = true,
+    .pauses = true };
+
+START_TEST(forwarded_reads_are_never_stale)
+{
+	struct sim_conf c = with_pauses;
+
+	run_seeds(c, seeds(50));
+	c.servers = c.first;
+	c.membership = false;
+	run_seeds(c, seeds(25));
+}
+END_TEST
+
+/* The controls, with the seeds of the test above. */
 START_TEST(each_wrong_use_of_a_witness_causes_a_stale_read)
 {
-	struct sim_conf c = { .servers = 7, .first = 3, .ms = 20000,
-	    .ordered = true, .faults = true, .membership = true };
+	struct sim_conf c = with_pauses;
 	struct sim_result r;
 
 	for (c.read_bug = READ_BUG_TRUST; c.read_bug <= READ_BUG_REUSE;
 	    c.read_bug++) {
 		c.seed = 0;
 		do {
-			ck_assert_msg(++c.seed <= 25, "bug %d is not found",
+			ck_assert_msg(++c.seed <= 50, "bug %d is not found",
 			    c.read_bug);
 			sim_run(&c, &r);
 		} while (r.broken == NULL);
-		printf("bug %d seed %d\n", c.read_bug, (int)c.seed);
 		ck_assert_str_eq(r.broken, SIM_STALE_READ);
 	}
 }
@@ -305,14 +319,11 @@ read_from_deposed(unsigned servers, enum read_bug bug, struct sim_result *r)
 	ck_assert(forward_read(n, old) == (servers == 3));
 	for (i = 0; i < servers / 2; i++) {
 		n = &s->node[((unsigned)old->i + i) % servers];
-		n->up = false;
-		n->down_until = UINT64_MAX;
+		n->paused_until = UINT64_MAX;
 		awake &= ~(1u << n->i);
 	}
 	(void)elected(s, awake, rcore_term(old->c));
 	run_ms(s, 200);
-	for (i = 0; i < servers; i++)
-		s->node[i].up = true;
 	ck_assert(rcore_established(old->c) && old->applied < s->acked);
 	s->conf.read_bug = bug;
 	for (i = 0; i < servers; i++)
@@ -344,6 +355,7 @@ UNIT_MAIN("catalogd_raft_sim",
     memberships_change_under_faults,
     memberships_change_whatever_the_network_does,
     acknowledging_before_it_is_durable_is_found,
+    forwarded_reads_are_never_stale,
     each_wrong_use_of_a_witness_causes_a_stale_read,
     entry_of_an_older_term_that_most_have_may_be_replaced,
     deposed_leader_accepts_no_witness)

@@ -280,6 +280,48 @@ START_TEST(whence_a_call_comes_is_said_to_disco_alone)
 }
 END_TEST
 
+/* Returns the witness that catalogd gets with a read from this address. */
+static struct witness
+witness_through(const char *role, const char *dc, bool to_consul)
+{
+	struct world	*w = world_new();
+	struct known	*known = known_new("dc1");
+	struct member	 m = { .status = MEMBER_ALIVE };
+	struct witness	 got;
+
+	str_set(&m.name, "sender");
+	str_set(&m.addr, "127.0.0.1");
+	m.wan = strcmp(dc, "dc1") != 0;
+	strmap_put(&m.tags, "role", role);
+	strmap_put(&m.tags, "dc", dc);
+	known_member(known, &m);
+	serve_set_known(w->serve, known);
+	w->consul = to_consul;
+	world_server(w, NULL, "s1", w->port);
+	w->to_send = (struct witness){
+		.server = UINT64_MAX, .leader = 2, .term = 3
+	};
+	world_call(w, 1, ECHO, CALL_SERVER, CALL_VIA_SERVER, "\x80", 1);
+	world_run(w, 1);
+	ck_assert_int_eq(w->answers[1].status, CALL_OK);
+	got = w->witness;
+	world_free(w);
+	known_free(known);
+	schema_clear(&member_schema, &m);
+	return got;
+}
+
+START_TEST(witness_passes_only_between_disco_servers_of_a_datacenter)
+{
+	struct witness	got = witness_through("consul", "dc1", false);
+
+	ck_assert(got.server == UINT64_MAX && got.leader == 2 && got.term == 3);
+	ck_assert_uint_eq(witness_through("node", "dc1", false).term, 0);
+	ck_assert_uint_eq(witness_through("consul", "dc2", false).term, 0);
+	ck_assert_uint_eq(witness_through("consul", "dc1", true).term, 0);
+}
+END_TEST
+
 START_TEST(client_leaves_a_part_of_the_budget_to_others)
 {
 	struct world		*w = world_new();
@@ -751,6 +793,7 @@ UNIT_MAIN("rpcd_forward",
     another_server_is_asked_when_one_cannot_be_dialled,
     call_for_a_datacenter_goes_to_a_server_of_it,
     whence_a_call_comes_is_said_to_disco_alone,
+    witness_passes_only_between_disco_servers_of_a_datacenter,
     client_leaves_a_part_of_the_budget_to_others,
     refused_write_is_retried_and_runs_once,
     delay_after_refusals_doubles_and_has_jitter,

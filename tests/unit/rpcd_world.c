@@ -24,6 +24,7 @@ catalogd_call(struct world *w, struct ipc *ipc, const struct imsg *m)
 	ck_assert_int_eq(call_read(m, &c, &body, &len), 0);
 	ck_assert_uint_eq(c.target, CALL_HERE);
 	w->flags = (unsigned)c.flags;
+	w->witness = c.witness;
 	w->nasked++;
 	w->asked = m->id;
 	if (strcmp(c.method, ECHO) == 0 || strcmp(c.method, ECHO_WRITE) == 0)
@@ -195,6 +196,7 @@ world_call(struct world *w, uint32_t id, const char *method, enum call_target t,
 	m.method = name;
 	m.target = t;
 	m.flags = flags;
+	m.witness = w->to_send;
 	m.server = server;
 	m.datacenter = dc;
 	forward_call(w->forward, id, &m, body, len);

@@ -53,6 +53,8 @@ struct world {
 	bool		 leaderless;	/* Status.Leader gets a response */
 	unsigned	 flags;		/* of the last call that arrived */
 	uint32_t	 asked;		/* its id */
+	struct witness	 witness;	/* its witness */
+	struct witness	 to_send;	/* the witness of world_call() */
 };
 
 struct world *world_new(void);
