@@ -279,13 +279,18 @@ no_answer(struct dnsd *d, const struct msg_view *mv, const char *name)
 }
 
 static void
-on_denial(struct dnsd *d, enum view_kind kind, const char *name)
+on_denial(struct dnsd *d, enum view_kind kind, const char *name,
+    const char *error)
 {
 	struct names	*ns = serve_names(d->serve);
 
 	if (d->keep != NULL && names_has_view(ns, kind, name))
 		keep_purge(d->keep);
-	xfr_view(d->xfr, kind, name, NULL);
+	/* An unknown token must not remove the name from the secondaries. */
+	if (err_is_acl_not_found(error))
+		xfr_view_lost(d->xfr, kind, name);
+	else
+		xfr_view(d->xfr, kind, name, NULL);
 	names_denied(ns, kind, name, ev_now(d->ev));
 }
 
@@ -332,7 +337,7 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 	}
 	if (err_is_denial(mv->error)) {
 		log_debug("dns: %s: %s", name, mv->error);
-		on_denial(d, kind, name);
+		on_denial(d, kind, name, mv->error);
 		return;
 	}
 	if (err_is_response_too_large(mv->error) &&

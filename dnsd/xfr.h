@@ -44,6 +44,8 @@ void xfr_view(struct xfr *, enum view_kind, const char *name,
     const struct view *);
 /* The name's view is too large to load, so the zone does not wait for it. */
 void xfr_too_large(struct xfr *, enum view_kind, const char *name);
+/* The name's view was lost.  The zone is incomplete until it returns. */
+void xfr_view_lost(struct xfr *, enum view_kind, const char *name);
 /* Calls view_rows_apply(), and makes the same changes to the zone. */
 int xfr_apply_rows(struct xfr *, const char *name, struct view *,
     const struct msg_view *);
