@@ -63,15 +63,44 @@ same_dir(const char *a, const char *b)
 	    memcmp(a, b, (size_t)(end_a - a)) == 0;
 }
 
-/* One sync covers a run of changes in the same directory. */
+static bool
+is_installed(const struct batched_file *f)
+{
+	size_t	 len;
+	char	*text;
+	bool	 same;
+
+	if (f->text == NULL)
+		return access(f->path, F_OK) == -1 && errno == ENOENT;
+	if ((text = file_read(f->path, strlen(f->text), &len)) == NULL)
+		return false;
+	same = len == strlen(f->text) && memcmp(text, f->text, len) == 0;
+	explicit_bzero(text, len);
+	free(text);
+	return same;
+}
+
+static bool
+changes_a_file(const struct file_batch *b)
+{
+	for (size_t i = 0; i < b->n; i++)
+		if (!is_installed(&b->item[i]))
+			return true;
+	return false;
+}
+
+/*
+ * One sync covers a run of changes in the same directory.  A batch that changes
+ * nothing needs it too, because an earlier batch may have ended before its sync.
+ */
 static int
-install_all(struct file_batch *b)
+install_all(struct file_batch *b, bool changes)
 {
 	struct batched_file	*f, *end = b->item + b->n;
 
-	b->began = true;
+	b->began = changes;
 	for (f = b->item; f < end; f++) {
-		if (install(f) == -1)
+		if (changes && install(f) == -1)
 			return -1;
 		if ((f + 1 == end || !same_dir(f->path, f[1].path)) &&
 		    file_sync_dir_of(f->path) == -1)
@@ -83,10 +112,11 @@ install_all(struct file_batch *b)
 int
 file_batch_commit(struct file_batch *b)
 {
-	size_t	i;
-	int	error;
+	const bool	changes = changes_a_file(b);
+	size_t		i;
+	int		error;
 
-	if (b->n == 0 || (write_temps(b) == 0 && install_all(b) == 0))
+	if ((!changes || write_temps(b) == 0) && install_all(b, changes) == 0)
 		return 0;
 	error = errno;
 	for (i = 0; i < b->n; i++)

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -158,6 +159,24 @@ START_TEST(a_batch_reaches_its_directories_in_order)
 }
 END_TEST
 
+START_TEST(a_repeated_batch_completes_one_whose_sync_has_failed)
+{
+	struct file_batch	batch = { 0 };
+
+	setup();
+	file_batch_add(&batch, path_in(root, "sub/b"), "new");
+	file_batch_add(&batch, path_in(root, "a"), NULL);
+	forgetful_fail_after(2);
+	ck_assert_int_eq(file_batch_commit(&batch), EIO);
+	forgetful_fail_after(UINT_MAX);
+	ck_assert_int_eq(file_batch_commit(&batch), 0);
+	ck_assert(!batch.began);
+	forgetful_power_cuts(check_batch, NULL);
+	file_batch_clear(&batch);
+	teardown();
+}
+END_TEST
+
 static void
 note_outcome(const char *dir, bool now, void *arg)
 {
@@ -188,4 +207,5 @@ UNIT_MAIN("common_file_durable",
     a_new_directory_stays,
     a_failed_sync_is_reported,
     a_batch_reaches_its_directories_in_order,
+    a_repeated_batch_completes_one_whose_sync_has_failed,
     an_unsynced_file_can_be_old_or_empty_or_new)
