@@ -347,7 +347,7 @@ START_TEST(rows_are_those_that_may_be_read)
 	rows_are("node", "Agent.Checks", "n");
 	health_has("nobody", "{\"Name\":\"x\"}", 0, 0);
 	health_has("nobody", "{\"ID\":\"1\"}", 0, 0);
-	health_has("reader", "{\"Name\":\"x\"}", 1, 1);
+	health_has("reader", "{\"Name\":\"x\"}", 1, 2);
 	health_has("node", "{\"ID\":\"1\"}", 0, 1);
 	ask("reader", "Agent.CheckRuns", "{\"ID\":\"c\"}", 0);
 	ck_assert_int_eq(got.status, CALL_OK);

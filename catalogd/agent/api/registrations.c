@@ -315,15 +315,27 @@ on_agent_checks(struct api_request *r)
 	return answer_filtered(r, &health_check_schema, answer_checks);
 }
 
+/*
+ * A service's health must not depend on the caller, so a check that the caller
+ * may not read is listed too, with only its ID and status.
+ */
 static void
 list_checks_of(const struct api_request *r, const char *service_id,
     struct agent_health *out)
 {
 	struct local_check	*c = NULL;
 
-	while ((c = agent_check_of(r->api->agent, service_id, c)) != NULL)
-		if (!agent_check_withheld(c))
+	while ((c = agent_check_of(r->api->agent, service_id, c)) != NULL) {
+		if (c->deleted || agent_check_withheld(c))
+			continue;
+		if (may_read_check(r->api->agent, r->acl, c))
 			list_check(r, c, NULL, &out->checks);
+		else if (out->services.n > 0)
+			add_check(&(struct health_check){
+			    .check_id = c->chk.check_id,
+			    .service_id = c->chk.service_id,
+			    .status = c->chk.status }, NULL, &out->checks);
+	}
 }
 
 static void
