@@ -73,6 +73,24 @@ sync_call(const char *method, struct schema *s, const void *body, void *arg)
 	    on_sync_answer, c, c->route);
 }
 
+/*
+ * A comparison writes every row again that the agent's token cannot read.  With
+ * such a token, repeated registrations would fill the Raft log.
+ */
+void
+catalogd_sync_repeated(void *arg)
+{
+	struct catalogd		*c = arg;
+	const struct acl	*acl;
+
+	if (rights_follow(c->rights, tokens_get(c->tokens, TOKEN_AGENT), &acl,
+	    NULL) == RIGHTS_KNOWN && (!acl_reads_prefix(acl, ACL_SERVICE, "") ||
+	    !acl_allows(acl, ACL_NODE, MAY_READ, c->agent->conf.node_name)))
+		return;
+	sync_repair(c->sync);
+	catalogd_wake(c);
+}
+
 /* ---- this node's coordinate ---- */
 
 static void

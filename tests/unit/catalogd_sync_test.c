@@ -565,6 +565,96 @@ START_TEST(tags_come_from_the_server_if_the_service_allows)
 }
 END_TEST
 
+/* Answers both reads of a repair, which must go to the leader. */
+static void
+answer_repair(struct bench *b, struct held *h)
+{
+	struct node_request	q;
+
+	called(b, "Catalog.NodeServiceList");
+	body(b, &node_request_schema, &q);
+	ck_assert(!q.allow_stale);
+	schema_clear(&node_request_schema, &q);
+	answer(b, &indexed_node_service_list_schema, &h->list);
+	called(b, "Health.NodeChecks");
+	answer(b, &indexed_health_checks_schema, &h->checks);
+}
+
+START_TEST(many_repairs_share_a_few_reads_and_the_last_is_not_lost)
+{
+	struct bench	b;
+	struct held	h;
+	uint64_t	due = 0;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\"}", false, 0, err, sizeof(err));
+	held_service(&h, &b, "web");
+	full(&b, &h);
+	b.w.n = 0;
+	for (int i = 0; i < 1000; i++, b.now += 10) {
+		sync_repair(b.s);
+		if ((due = sync_run(b.s, b.now)) == AGENT_NEVER)
+			answer_repair(&b, &h);
+		idle(&b);
+	}
+	ck_assert_int_eq(b.w.n, 4);
+	ck_assert_uint_le(due, b.now + 5 * SEC);
+	held_clear(&h);
+	held_node(&h, &b);
+	sync_run(b.s, b.now = due);
+	answer_repair(&b, &h);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	ck_assert_uint_ge(sync_run(b.s, b.now), b.now + 60 * SEC);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
+static void
+register_tag(struct bench *b, const char *tag)
+{
+	char	text[96];
+
+	snprintf(text, sizeof(text), "{\"Name\":\"db\",\"Tags\":[\"%s\"],"
+	    "\"EnableTagOverride\":true}", tag);
+	register_service(b->a, text, false, 0, err, sizeof(err));
+	sync_changed(b->s);
+	sync_repair(b->s);
+}
+
+START_TEST(a_repair_does_not_undo_the_tags_of_a_registration)
+{
+	struct bench	b;
+	struct held	h;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_tag(&b, "replica");
+	held_service(&h, &b, "db");
+	full(&b, &h);
+	/* The change goes first, and another comes while the repair reads. */
+	register_tag(&b, "candidate");
+	sync_run(b.s, b.now);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	sync_run(b.s, b.now);
+	register_tag(&b, "primary");
+	answer_repair(&b, &h);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	ck_assert(strs_has(&agent_service_find(b.a, "db")->svc.tags, "primary"));
+	/* Tags that were overridden after the last change stay. */
+	sync_run(b.s, b.now += 5 * SEC);
+	answer_repair(&b, &h);
+	idle(&b);
+	ck_assert(strs_has(&agent_service_find(b.a, "db")->svc.tags, "replica"));
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(change_during_a_push_is_pushed_again)
 {
 	struct bench		 b;
@@ -1504,6 +1594,8 @@ UNIT_MAIN("catalogd_sync",
     servers_without_the_list_method_are_asked_the_old_way,
     tokens_are_the_items_own_else_the_default,
     what_concerns_the_node_has_the_agents_token,
+    many_repairs_share_a_few_reads_and_the_last_is_not_lost,
+    a_repair_does_not_undo_the_tags_of_a_registration,
     runs_every_one_to_two_minutes,
     large_clusters_spread_out,
     failure_is_retried_sooner_when_a_server_comes,

@@ -21,6 +21,8 @@ struct agent_api_ops {
 	/* Tells the servers what changed; is that still under way? */
 	void	(*push)(void *arg);
 	bool	(*pushing)(void *arg);
+	/* A registration was repeated, so the catalog may lack it.  Or NULL. */
+	void	(*repeated)(void *arg);
 	/* Returns true while no server responds.  It may be NULL. */
 	bool	(*silent)(void *arg);
 	/*

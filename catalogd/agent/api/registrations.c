@@ -594,10 +594,19 @@ own_by_check(struct api_request *r, const char *id)
 	str_set(&r->owner, c == NULL ? NULL : c->owner);
 }
 
+static void
+report_repeated(const struct api_request *r)
+{
+	if (!r->api->agent->staging && r->api->ops.repeated != NULL)
+		r->api->ops.repeated(r->api->ops.arg);
+}
+
 static int
 register_service(struct api_request *r)
 {
 	struct agent_register	*q = r->body;
+	const bool		 known = agent_service_find(r->api->agent,
+				    str_or(q->service.id, q->service.name)) != NULL;
 	int			 rc;
 
 	keep_token(r, &q->service.token);
@@ -605,6 +614,8 @@ register_service(struct api_request *r)
 	own_by_service(r, str_or(q->service.id, q->service.name));
 	if (rc == 0)
 		shared_copy_registered(r, str_or(q->service.id, q->service.name));
+	if (rc == 0 && known)
+		report_repeated(r);
 	return rc;
 }
 
@@ -612,10 +623,16 @@ static int
 register_check(struct api_request *r)
 {
 	struct check_def	*q = r->body;
+	const bool		 known = agent_check_find(r->api->agent,
+				    str_or(q->id, q->name)) != NULL;
+	int			 rc;
 
 	keep_token(r, &q->token);
 	own_by_service(r, q->service_id);
-	return agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
+	rc = agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
+	if (rc == 0 && known)
+		report_repeated(r);
+	return rc;
 }
 
 /* The service can be gone already, because its reservations outlast it. */

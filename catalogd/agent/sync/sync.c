@@ -19,6 +19,7 @@
 
 #define INTERVAL_MS	60000
 #define RETRY_MS	15000
+#define REPAIR_GAP_MS	5000
 #define SCALE_FROM	128	/* nodes; beyond it the spread grows */
 #define STALE_MAX_NS	(2 * NS_PER_S)
 
@@ -126,6 +127,12 @@ sync_full(struct sync *s, uint64_t now)
 }
 
 void
+sync_repair(struct sync *s)
+{
+	s->repair = true;
+}
+
+void
 sync_members(struct sync *s, size_t n)
 {
 	s->members = n;
@@ -187,8 +194,9 @@ ask(struct sync *s, enum phase phase)
 	r.datacenter = a->conf.datacenter;
 	r.node = a->conf.node_name;
 	r.token = agent_token(a, TOKEN_AGENT);
-	r.allow_stale = true;
-	r.max_stale_duration = STALE_MAX_NS;
+	/* A repair must see the writes that have just been acknowledged. */
+	r.allow_stale = !s->repairing;
+	r.max_stale_duration = s->repairing ? 0 : STALE_MAX_NS;
 	if (phase == READ_SERVICES)
 		method = s->old_method ? "Catalog.NodeServices" :
 		    "Catalog.NodeServiceList";
@@ -306,7 +314,8 @@ compare(struct sync *s, const uint8_t *p, size_t len)
 
 	if ((why = read_services(s, &remote)) == NULL &&
 	    (why = read_checks(s, p, len, &checks)) == NULL)
-		sync_compare(s->agent, &remote, &checks);
+		sync_compare(s->agent, &remote, &checks,
+		    s->repairing ? s->read_gen : UINT64_MAX);
 	schema_clear(&node_service_list_schema, &remote);
 	value_clear(K_LIST, &health_check_schema, &checks);
 	value_clear(K_BYTES, NULL, &s->services);
@@ -380,6 +389,17 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		sync_failed(s, error, now);
 }
 
+static uint64_t
+begin_full(struct sync *s, bool repairing)
+{
+	s->wanted = false;
+	s->full = true;
+	s->repairing = repairing;
+	s->read_gen = s->agent->gen;
+	ask(s, READ_SERVICES);
+	return AGENT_NEVER;
+}
+
 uint64_t
 sync_run(struct sync *s, uint64_t now)
 {
@@ -389,12 +409,8 @@ sync_run(struct sync *s, uint64_t now)
 	 * While full runs fail there is hardly anybody to tell, and nobody has
 	 * looked at what the servers have: who waits has it tried.
 	 */
-	if (now >= s->full_at || (s->changed && s->wanted && s->failed)) {
-		s->wanted = false;
-		s->full = true;
-		ask(s, READ_SERVICES);
-		return AGENT_NEVER;
-	}
+	if (now >= s->full_at || (s->changed && s->wanted && s->failed))
+		return begin_full(s, false);
 	if (s->changed && !s->failed) {
 		s->changed = s->wanted = false;
 		s->began_ms = now;
@@ -402,5 +418,12 @@ sync_run(struct sync *s, uint64_t now)
 		if (s->phase != IDLE)
 			return AGENT_NEVER;
 	}
-	return s->full_at;
+	/* After a failed run, the retry is soon enough. */
+	if (!s->repair || s->failed)
+		return s->full_at;
+	if (now < s->repair_at)
+		return s->repair_at < s->full_at ? s->repair_at : s->full_at;
+	s->repair = false;
+	s->repair_at = now + REPAIR_GAP_MS;
+	return begin_full(s, true);
 }

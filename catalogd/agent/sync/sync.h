@@ -45,6 +45,11 @@ enum sync_heard sync_heard(const struct sync *);
 void sync_server_up(struct sync *, uint64_t now);
 void sync_full(struct sync *, uint64_t now);	/* at once */
 /*
+ * Requests a repair: a full run that follows the pending changes, and reads from
+ * the leader.  All requests within five seconds of a repair share the next one.
+ */
+void sync_repair(struct sync *);
+/*
  * Members of the cluster, for the spread of the runs.  Until it is told there
  * are none: the leader registers this node first, by what gossip knows.
  */

@@ -86,7 +86,8 @@ same_name(const char *x, const char *y)
 }
 
 static void
-compare_services(struct agent *a, struct node_service_vec *remote)
+compare_services(struct agent *a, struct node_service_vec *remote,
+    uint64_t max_gen)
 {
 	struct local_service	*l, key;
 	struct node_service	*r;
@@ -114,7 +115,7 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 		    same_name(l->svc.proxy.destination_service_name,
 		    r->proxy.destination_service_name))
 			admission_service_accepted(a, l);
-		if (l->svc.enable_tag_override &&
+		if (l->svc.enable_tag_override && l->gen <= max_gen &&
 		    same_name(l->svc.service, r->service) &&
 		    agent_admits_tags(a, l, &r->tags))
 			agent_service_tags(a, l, &r->tags);
@@ -177,10 +178,10 @@ resend_checks_of_renamed(struct agent *a, const struct node_service_vec *remote)
 
 void
 sync_compare(struct agent *a, struct node_service_list *remote,
-    struct health_check_vec *checks)
+    struct health_check_vec *checks, uint64_t max_gen)
 {
 	compare_node(a, remote->node);
-	compare_services(a, &remote->services);
+	compare_services(a, &remote->services, max_gen);
 	compare_checks(a, checks);
 	resend_checks_of_renamed(a, &remote->services);
 }

@@ -30,12 +30,16 @@ struct sync {
 	bool		 changed;
 	bool		 wanted;	/* by one who waits */
 	bool		 again;		/* a full run was asked for meanwhile */
+	bool		 repair;	/* sync_repair() was called */
+	bool		 repairing;	/* the last full run was for that */
 	bool		 stopped;
 	enum sync_heard	 heard;
 	bool		 old_method;	/* servers lack NodeServiceList */
 	unsigned	 held;		/* how often that was the answer */
 	uint64_t	 unread;	/* a refusal to tell, as was said; 0 */
 	uint64_t	 full_at;
+	uint64_t	 repair_at;	/* No repair starts before this time. */
+	uint64_t	 read_gen;	/* the agent's, when it began to read */
 	uint64_t	 began_ms;	/* when this run began to push */
 	uint64_t	 up_at;		/* a server came during a run: try it
 					   then, should the run fail */
@@ -65,10 +69,12 @@ void sync_sent_clear(struct sync *);
 
 /* ---- sync_compare.c ---- */
 
-/* Marks what is in sync, and what the servers have too much.  Both lists may be
- * altered. */
+/*
+ * Marks what is in sync, and what the servers have too much.  Both lists may be
+ * altered.  A service that has changed after max_gen keeps its own tags.
+ */
 void sync_compare(struct agent *, struct node_service_list *,
-    struct health_check_vec *);
+    struct health_check_vec *, uint64_t max_gen);
 
 /* ---- sync_push.c ---- */
 
