@@ -106,6 +106,8 @@ SCHEMA_DECLARE(check_change, CHECK_CHANGE)
 	F(T, STR, , status, "Status", 0, NULL)				\
 	F(T, STR, , output, "Output", 0, NULL)				\
 	F(T, DUR, , interval, "Interval", S_DURTEXT, NULL)		\
+	F(T, DUR, , deregister_after, "DeregisterCriticalServiceAfter",	\
+	    S_OMIT|S_DURTEXT, NULL)					\
 	F(T, BOOL, , running, "Running", 0, NULL)			\
 	F(T, UINT, , runs, "Runs", 0, NULL)				\
 	F(T, STR, , found, "LastFound", 0, NULL) /* before thresholds */ \

@@ -49,6 +49,12 @@ void why_judge_unsynced(const struct why_facts *, struct why *);
 /* Lists the changes that the servers rejected, and returns true if any. */
 bool why_hint_unsynced(const struct why_facts *, struct why *);
 
+/* ---- resorts.c ---- */
+
+/* Call it after the instances of the rows have been added to the result. */
+void why_hint_resorts(const struct why_facts *, struct why *,
+    const struct json *rows);
+
 /* ---- service.c ---- */
 
 void why_judge_service(const struct why_facts *, struct why *);

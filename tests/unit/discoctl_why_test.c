@@ -104,6 +104,58 @@ START_TEST(instances_that_are_left_out_come_first)
 }
 END_TEST
 
+#define RESORT(node, node_meta, service, check)				\
+	"{\"Node\":{\"Node\":\"" node "\",\"Meta\":{" node_meta "}},"	\
+	"\"Service\":{\"ID\":\"web\",\"Port\":80," service "},"		\
+	"\"Checks\":[" check "]}"
+#define META(key, value)	"\"Meta\":{\"" key "\":\"" value "\"}"
+#define IS_RESORT		META("disco-last-resort", "true")
+#define ONE(service)		"[" RESORT("n2", "", service, "") "]"
+
+START_TEST(the_metadata_of_last_resorts_is_confirmed_or_corrected)
+{
+	static const char	runs[] = "[{\"CheckID\":\"c\",\"ServiceID\":"
+	    "\"web\",\"DeregisterCriticalServiceAfter\":\"1m0s\"}]";
+	static const struct {
+		const char	*health, *first_hint;
+	} cases[] = {
+		{ ONE(IS_RESORT), "Every instance has the metadata" },
+		{ "[" RESORT("n2", "", IS_RESORT, "") ","
+		  RESORT("n3", "", META("a", "b"), "") "]",
+		  "Only 1 of 2 instances has the metadata disco-last-resort. "
+		  "For example, web on n3 lacks it." },
+		{ ONE(META("disco-last-resort", "True")),
+		  "metadata disco-last-resort = \"True\", which has no effect" },
+		{ ONE(META("Disco-Last-Resort", "true")), "Disco-Last-Resort =" },
+		{ ONE(META("last_resort", "true")), "last_resort =" },
+		{ ONE(META("disco-last-restort", "true")), "restort =" },
+		{ ONE("\"Tags\":[\"disco-last-resort=true\"]"),
+		  "the tag \"disco-last-resort=true\"" },
+		{ "[" RESORT("n2", "\"disco-last-resort\":\"true\"",
+		  META("a", "b"), "") "]", "the node metadata" },
+		{ "[" RESORT("n1", "", IS_RESORT, "") "]",
+		  "the check \"c\" has been critical for 1m0s" },
+		{ "[" RESORT("n2", "", IS_RESORT, "{\"CheckID\":\"x\","
+		  "\"ServiceID\":\"web\",\"Status\":\"passing\",\"Definition\":"
+		  "{\"DeregisterCriticalServiceAfter\":\"5m0s\"}}") "]",
+		  "the check \"x\" has been critical for 5m0s" },
+		{ "[" RESORT("n1", "", META("disco", "true"), "") "]", NULL },
+		{ ONE(META("disco-last-resort", "false")), NULL },
+		{ ONE("\"Kind\":\"connect-proxy\"," IS_RESORT), NULL }
+	};
+	struct why		w;
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		judge(&w, "{}", cases[i].health, runs);
+		ck_assert_msg(cases[i].first_hint == NULL ? w.hints.n == 0 :
+		    w.hints.n > 0 &&
+		    strstr(w.hints.item[0], cases[i].first_hint) != NULL,
+		    "case %zu: %s", i, w.hints.n > 0 ? w.hints.item[0] : "none");
+		why_clear(&w);
+	}
+}
+END_TEST
+
 #define EXTERNAL(meta, output)						\
 	"[{\"Node\":{\"Node\":\"x\",\"Meta\":{" meta "}},"		\
 	"\"Checks\":[{\"Node\":\"x\",\"CheckID\":\"c\",\"Status\":"	\
@@ -541,6 +593,7 @@ UNIT_MAIN("discoctl_why",
     names_of_dns_are_read_as_dnsd_says,
     other_names_stay_as_they_are,
     instances_that_are_left_out_come_first,
+    the_metadata_of_last_resorts_is_confirmed_or_corrected,
     an_external_check_without_a_result_is_explained,
     a_dead_node_explains_its_checks,
     the_last_change_says_since_when_on_its_own_node_alone,

@@ -76,6 +76,7 @@ add_check(struct api_request *r, const struct local_check *c,
 	str_set(&out->status, c->chk.status);
 	str_set(&out->output, c->chk.output);
 	out->interval = c->def.interval;
+	out->deregister_after = (int64_t)c->reap_ms * NS_PER_MS;
 	out->next = until_ns(c->kind == CHECK_TTL ? c->ttl_at : c->until,
 	    r->now);
 	add_changes(c->past, ops->wall_ns == NULL ? 0 :
