@@ -442,7 +442,8 @@ add_check(struct check_service_node *n, const char *id, const char *name)
 
 /*
  * Gives an instance the health that its agent tells, or DNS has.  Of its checks
- * only the worst is known, so one stands for all.
+ * only the worst is known, so one stands for all.  That hides maintenance, so the
+ * check's notes show whether the instance can be a last resort.
  */
 static void
 set_health(struct check_service_node *n, const struct view_entry *e,
@@ -464,6 +465,8 @@ set_health(struct check_service_node *n, const struct view_entry *e,
 	c = add_check(n, "_health", "Instance health");
 	str_set(&c->service_id, e->service_id);
 	str_set(&c->service_name, service);
+	if (e->resort_weight > 0)
+		str_set(&c->notes, LAST_RESORT_META);
 	set_check(c, status[view_own_health(e)],
 	    "No server is reachable; this is the worst status of the "
 	    "instance's checks");

@@ -455,6 +455,11 @@ START_TEST(what_dns_has_answers_a_question_that_is_new)
 	ck_assert_int_eq(s.a.nodes.item[0].service.port, 81);
 	ck_assert_str_eq(status(&s, 0, 0), "critical");
 	ck_assert_str_eq(status(&s, 0, 1), "warning");
+	ck_assert(str_empty(s.a.nodes.item[0].checks.item[1].notes));
+	e->resort_weight = 1;
+	ck_assert_int_eq(count(&s), 1);
+	ck_assert_str_eq(s.a.nodes.item[0].checks.item[1].notes,
+	    "disco-last-resort");
 	/* A node without an agent does not fail by gossip. */
 	e->member = false;
 	ck_assert_int_eq(count(&s), 1);
