@@ -1,9 +1,11 @@
 """The checks of tests/net/inventory.  A function returns true if its row is right."""
 import json
+import os
 import re
 import subprocess
 import sys
 
+from inventory_changes import observations
 from inventory_data import NAMED, ROOT, get, load, request
 from inventory_table import ROWS, TYPES, rows_of
 from model_wire import Client
@@ -167,6 +169,17 @@ def kind(row):
     return (r.status == 200) == (row.verdict == "ignored")
 
 
+def change(row, known=observations(os.path.dirname(DISCOD), os.path.dirname(KEYS_FILE))):
+    if known[row.name] is None:
+        return row.verdict == "absent"
+    observe, earlier = known[row.name]
+    text = observe()
+    if not re.search(earlier, text):
+        print(f"{row.name}: {text[:300]!r}")
+        return False
+    return row.verdict == "absent"
+
+
 def page_table(heading):
     text = read("docs/reference/compatibility.md").split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return [line[2:-2].split(" | ") for line in text.splitlines() if line.startswith("| ")][2:]
@@ -221,7 +234,7 @@ def main():
     load_newer()
     days = get("connect/ca/roots")["Roots"][0]["DaysRemaining"]
     told(3645 <= days <= 3653, "a new root has ten years left", days)
-    checks = field, header, status, route, method, key, default, kind, entry, parameter
+    checks = field, header, status, route, method, key, default, kind, entry, parameter, change
     told({row.section[0] for row in ROWS} == {"grpc", *(check.__name__ for check in checks)} and
          {row.verdict for row in ROWS} == {"served", "ignored", "refused", "absent"},
          "each row has a known section and a verdict")
