@@ -106,11 +106,14 @@ put_txt(struct answering *a, enum section s, struct owner *o,
  * Behind a denial the SOA's owner is the question's own "service.consul", say,
  * and not "consul": a resolver that passes only that on to us takes no SOA from
  * above it, nor one of the main domain for a name in the other one.
+ *
+ * A service owns the SOA that answers for it.  With the domain as the owner,
+ * BIND fails the query, and Unbound stops using the server.
  */
 void
 put_soa(struct answering *a, enum section s)
 {
-	size_t		 off = a->question.part_off;
+	size_t		 off = s == ANSWERS ? 0 : a->question.part_off;
 	const struct answer_conf *c = a->conf;
 	struct dw_mark	 m = dw_mark(&a->w);
 	size_t		 at;
@@ -118,7 +121,7 @@ put_soa(struct answering *a, enum section s)
 	struct owner	 zone = own_name(a, c->zone.domain, c->zone.domain_len,
 			    buf);
 
-	if (s == ANSWERS)
+	if (s == ANSWERS && a->question.kind != Q_SERVICE)
 		dw_name(&a->w, zone.name, zone.len);
 	else
 		dw_name(&a->w, a->q.qname + off, a->q.qname_len - off);
