@@ -265,8 +265,7 @@ uint64_t store_count_visits(const struct store *);
  */
 void store_limit_visits(struct store *, size_t n);
 bool store_unlimit_visits(struct store *);
-/* These count the rows of one node or session, or return 0 if it is unknown. */
-size_t store_node_sessions(const struct store *, const char *node);
+/* Counts the queries of a session, or returns 0 if it is unknown. */
 size_t store_session_queries(const struct store *, const char *session);
 
 /* Rows, or NULL.  Names compare without regard to case. */
@@ -439,15 +438,6 @@ void store_each_acl_binding_rule(const struct store *,
     store_acl_binding_rule_fn *, void *arg);
 void store_each_acl_auth_method(const struct store *,
     store_acl_auth_method_fn *, void *arg);
-/* Those whose accessor begins with the prefix, in any case. */
-void store_each_acl_accessor(const struct store *, const char *prefix,
-    store_acl_token_fn *, void *arg);
-/* The tokens whose only node identity has that name, in any case. */
-void store_each_acl_node_token(const struct store *, const char *node,
-    store_acl_token_fn *, void *arg);
-/* The tokens that were written with a link to the management policy. */
-void store_each_acl_manager(const struct store *, store_acl_token_fn *,
-    void *arg);
 /*
  * Visits the IDs of the roles and policies that a stored token links to, also
  * through a role.  That includes missing ones, which replication can add later.

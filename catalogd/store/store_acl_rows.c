@@ -61,26 +61,6 @@ expiry_cmp(struct acl_token_row *a, struct acl_token_row *b)
 	return c != 0 ? c : secret_cmp(a, b);
 }
 
-static const char *
-node_of(const struct acl_token_row *t)
-{
-	return str_or(t->t.node_identities.item[0].node, "");
-}
-
-static int
-token_cmp(struct acl_token_row *a, struct acl_token_row *b)
-{
-	return row_cmp(&a->row, &b->row);
-}
-
-static int
-node_token_cmp(struct acl_token_row *a, struct acl_token_row *b)
-{
-	int	 c = strcasecmp(node_of(a), node_of(b));
-
-	return c != 0 ? c : token_cmp(a, b);
-}
-
 /* RB_GENERATE_STATIC needs an __unused that glibc has not. */
 #define TREE static __attribute__((unused))
 RB_GENERATE_INTERNAL(acl_tree, acl_row, entry, row_cmp, TREE)
@@ -88,10 +68,6 @@ RB_GENERATE_INTERNAL(acl_name_tree, acl_row, name_entry, name_cmp, TREE)
 RB_GENERATE_INTERNAL(acl_secret_tree, acl_token_row, secret_entry, secret_cmp,
     TREE)
 RB_GENERATE_INTERNAL(acl_expiry_tree, acl_token_row, expiry_entry, expiry_cmp,
-    TREE)
-RB_GENERATE_INTERNAL(acl_node_tree, acl_token_row, node_entry, node_token_cmp,
-    TREE)
-RB_GENERATE_INTERNAL(acl_manager_tree, acl_token_row, manager_entry, token_cmp,
     TREE)
 
 static struct acl_token_row *
@@ -317,16 +293,6 @@ expires(const struct acl_token *t)
 	return t->expires.sec != 0 || t->expires.nsec != 0;
 }
 
-static bool
-is_manager(const struct acl_token *t)
-{
-	for (size_t i = 0; i < t->policies.n; i++)
-		if (strcmp(str_or(t->policies.item[i].id, ""),
-		    ACL_POLICY_MANAGEMENT) == 0)
-			return true;
-	return false;
-}
-
 static void
 row_link(struct store *s, struct acl_row *row)
 {
@@ -339,10 +305,7 @@ row_link(struct store *s, struct acl_row *row)
 	RB_INSERT(acl_secret_tree, &s->acl.secrets, t);
 	if (expires(&t->t))
 		RB_INSERT(acl_expiry_tree, &s->acl.expiring, t);
-	if (t->t.node_identities.n == 1)
-		RB_INSERT(acl_node_tree, &s->acl.node_tokens, t);
-	if (is_manager(&t->t))
-		RB_INSERT(acl_manager_tree, &s->acl.managers, t);
+	token_index_add(s, t);
 }
 
 static void
@@ -357,10 +320,7 @@ row_unlink(struct store *s, struct acl_row *row)
 	RB_REMOVE(acl_secret_tree, &s->acl.secrets, t);
 	if (expires(&t->t))
 		RB_REMOVE(acl_expiry_tree, &s->acl.expiring, t);
-	if (t->t.node_identities.n == 1)
-		RB_REMOVE(acl_node_tree, &s->acl.node_tokens, t);
-	if (is_manager(&t->t))
-		RB_REMOVE(acl_manager_tree, &s->acl.managers, t);
+	token_index_remove(s, t);
 }
 
 /* ---- steps ---- */
@@ -609,7 +569,7 @@ store_each_acl_auth_method(const struct store *s,
 }
 
 void
-store_each_acl_accessor(const struct store *s, const char *prefix,
+acl_each_accessor(const struct store *s, const char *prefix,
     store_acl_token_fn *fn, void *arg)
 {
 	struct acl_row	 want = { .kind = ACL_TOKENS, .id = "",
@@ -621,34 +581,6 @@ store_each_acl_accessor(const struct store *s, const char *prefix,
 	    &want); row != NULL && strncasecmp(row->name, prefix, len) == 0;
 	    row = RB_NEXT(acl_name_tree, NULL, row))
 		if (!fn(acl_view(s, row), arg))
-			return;
-}
-
-void
-store_each_acl_node_token(const struct store *s, const char *node,
-    store_acl_token_fn *fn, void *arg)
-{
-	struct acl_node_identity identity = { .node = (char *)(uintptr_t)node };
-	struct acl_token_row	 want = {
-		.row = { .kind = ACL_TOKENS, .id = "" },
-		.t.node_identities.item = &identity
-	};
-	struct acl_token_row	*t;
-
-	for (t = RB_NFIND(acl_node_tree, &tables(s)->node_tokens, &want);
-	    t != NULL && strcasecmp(node_of(t), node) == 0 && store_visit(s);
-	    t = RB_NEXT(acl_node_tree, NULL, t))
-		if (!fn(acl_view(s, &t->row), arg))
-			return;
-}
-
-void
-store_each_acl_manager(const struct store *s, store_acl_token_fn *fn, void *arg)
-{
-	struct acl_token_row	*t;
-
-	RB_FOREACH(t, acl_manager_tree, &tables(s)->managers)
-		if (!store_visit(s) || !fn(acl_view(s, &t->row), arg))
 			return;
 }
 

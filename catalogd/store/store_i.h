@@ -92,7 +92,8 @@ struct node_row {
 						   entry */
 	struct coord_list	 coords;
 	struct postings		 terms;
-	struct store_use	*service_use, *check_use; /* or NULL */
+	/* The accounts that are open; see store_use.h. */
+	struct store_use	*service_use, *check_use, *session_use;
 	bool			 borrowed;	/* see store_part() */
 	struct node		 n;
 };
@@ -153,10 +154,12 @@ struct session_row {
 	RB_ENTRY(session_row)	 node_entry;	/* by node, then id */
 	LIST_HEAD(, kv_row)	 held;
 	LIST_HEAD(, query_row)	 bound;
+	SLIST_HEAD(, session_check) checks;
 	struct session		 s;
 };
 RB_HEAD(session_tree, session_row);
 RB_HEAD(node_session_tree, session_row);
+RB_HEAD(session_checks, session_check);		/* by node, check and ID */
 
 /*
  * A record of a snapshot that means nothing here, and is written back as it
@@ -202,15 +205,14 @@ struct acl_token_row {
 	struct acl_row		 row;
 	RB_ENTRY(acl_token_row)	 secret_entry;	/* by digest */
 	RB_ENTRY(acl_token_row)	 expiry_entry;	/* when it expires */
-	RB_ENTRY(acl_token_row)	 node_entry;	/* with one node identity */
-	RB_ENTRY(acl_token_row)	 manager_entry;	/* with that policy */
+	SLIST_HEAD(, token_posting) postings;
 	uint8_t			 digest[32];	/* of the secret */
 	struct acl_token	 t;
 };
 RB_HEAD(acl_secret_tree, acl_token_row);
 RB_HEAD(acl_expiry_tree, acl_token_row);	/* global ones first */
-RB_HEAD(acl_node_tree, acl_token_row);		/* by node, then secret */
-RB_HEAD(acl_manager_tree, acl_token_row);	/* by secret */
+RB_HEAD(token_postings, token_posting);		/* by key, value and secret */
+RB_HEAD(token_subjects, token_subject);		/* only the large ones */
 
 /* What the current entry did, to be undone if the rest of it is refused. */
 struct acl_step {
@@ -227,8 +229,8 @@ struct acl_tables {
 	struct acl_name_tree	 names[ACL_KINDS];
 	struct acl_secret_tree	 secrets;
 	struct acl_expiry_tree	 expiring;
-	struct acl_node_tree	 node_tokens;
-	struct acl_manager_tree	 managers;
+	struct token_postings	 postings;
+	struct token_subjects	 subjects;
 	struct acl_steps	 steps;
 	uint64_t		 links;		/* another number after each
 						   change of policies, roles */
@@ -297,6 +299,7 @@ struct store {
 	struct key_history	*key_history;	/* NULL without a rule */
 	struct session_tree	 sessions;
 	struct node_session_tree node_sessions;
+	struct session_checks	 session_checks;
 	struct query_tree	 queries;
 	struct query_name_tree	 query_names;
 	struct store_use	*query_use;	/* or NULL; see store_use.h */
@@ -423,6 +426,7 @@ void use_node(struct store *, struct node_row *, bool with_checks,
     enum use_change);
 void use_service(const struct service_row *, enum use_change);
 void use_check(struct store *, const struct check_row *, enum use_change);
+void use_session(struct store *, const struct session *, enum use_change);
 void use_query(struct store *, const struct query_row *, enum use_change);
 void use_detach(struct store_use *);
 
@@ -509,7 +513,6 @@ void sessions_end(struct store *, uint64_t index, const char *node,
  * That can end more sessions, so it runs after the rest of the entry.
  */
 void session_checks_fail(struct store *, uint64_t index, struct changes *);
-bool session_has_check(const struct session *, const char *check_id);
 
 /* Prepared queries (store_prepared.c).  False: *error says why. */
 bool query_put(struct store *, uint64_t index, struct prepared_query *,
@@ -623,6 +626,13 @@ void acl_each_stored(const struct store *, enum acl_kind,
 /* The row's object, with its links as they are now. */
 const void *acl_view(const struct store *, struct acl_row *);
 void acl_encode(const struct store *, struct acl_row *, struct wbuf *);
+/* Visits the tokens whose accessor begins with the prefix, in any case. */
+void acl_each_accessor(const struct store *, const char *prefix,
+    store_acl_token_fn *, void *arg);
+
+/* These follow a token that enters or leaves its table (store_token_index.c). */
+void token_index_add(struct store *, struct acl_token_row *);
+void token_index_remove(struct store *, struct acl_token_row *);
 
 /* Tokens (store_acl_token.c).  An error is for the caller to free. */
 char *acl_bootstrap(struct store *, uint64_t index, struct acl_bootstrap *);

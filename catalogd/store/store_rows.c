@@ -181,6 +181,7 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	history_node_gone(s, index, n, ch);
 	use_detach(n->service_use);
 	use_detach(n->check_use);
+	use_detach(n->session_use);
 	s->history.within++;
 	while ((svc = RB_MIN(service_tree, &n->services)) != NULL)
 		service_remove(s, index, svc, ch);

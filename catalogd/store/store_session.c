@@ -21,6 +21,14 @@
 #define LOCK_DELAY_MAX_NS (60 * NS_PER_S)
 #define ID_LEN 36
 
+/* An entry in the index of the checks that sessions depend on. */
+struct session_check {
+	RB_ENTRY(session_check)		 entry;
+	SLIST_ENTRY(session_check)	 session_entry;
+	struct session_row		*session;
+	const char			*id;	/* the session owns it */
+};
+
 static int
 session_cmp(struct session_row *a, struct session_row *b)
 {
@@ -36,6 +44,19 @@ node_session_cmp(struct session_row *a, struct session_row *b)
 	return c != 0 ? c : session_cmp(a, b);
 }
 
+static int
+session_check_cmp(struct session_check *a, struct session_check *b)
+{
+	int c = strcasecmp(str_or(a->session->s.node, ""),
+	    str_or(b->session->s.node, ""));
+
+	if (c == 0)
+		c = strcasecmp(a->id, b->id);
+	return c != 0 ? c : session_cmp(a->session, b->session);
+}
+
+RB_GENERATE_INTERNAL(session_checks, session_check, entry, session_check_cmp,
+    __attribute__((unused)) static)
 RB_GENERATE(session_tree, session_row, entry, session_cmp)
 RB_GENERATE(node_session_tree, session_row, node_entry, node_session_cmp)
 
@@ -102,23 +123,57 @@ store_id_error(const char *id, struct id_error *e)
 	return e->text;
 }
 
-bool
-session_has_check(const struct session *x, const char *check_id)
-{
-	size_t i;
+/* ---- rows ---- */
 
-	for (i = 0; i < x->checks.n; i++)
-		if (strcasecmp(str_or(x->checks.item[i], ""), check_id) == 0)
-			return true;
-	for (i = 0; i < x->node_checks.n; i++)
-		if (strcasecmp(str_or(x->node_checks.item[i], ""),
-		    check_id) == 0)
-			return true;
-	for (i = 0; i < x->service_checks.n; i++)
-		if (strcasecmp(str_or(x->service_checks.item[i].id, ""),
-		    check_id) == 0)
-			return true;
-	return false;
+static void
+index_check(struct store *s, struct session_row *row, const char *id)
+{
+	struct session_check *c = xmalloc(sizeof(*c));
+
+	*c = (struct session_check){ .session = row, .id = str_or(id, "") };
+	if (RB_INSERT(session_checks, &s->session_checks, c) == NULL)
+		SLIST_INSERT_HEAD(&row->checks, c, session_entry);
+	else
+		free(c);
+}
+
+/* Takes over what the source holds. */
+static struct session_row *
+session_insert(struct store *s, struct session *src)
+{
+	struct session_row *row;
+
+	row = xcalloc(1, sizeof(*row));
+	LIST_INIT(&row->held);
+	LIST_INIT(&row->bound);
+	row->s = *src;
+	memset(src, 0, sizeof(*src));
+	RB_INSERT(session_tree, &s->sessions, row);
+	RB_INSERT(node_session_tree, &s->node_sessions, row);
+	for (size_t i = 0; i < row->s.checks.n; i++)
+		index_check(s, row, row->s.checks.item[i]);
+	for (size_t i = 0; i < row->s.node_checks.n; i++)
+		index_check(s, row, row->s.node_checks.item[i]);
+	for (size_t i = 0; i < row->s.service_checks.n; i++)
+		index_check(s, row, row->s.service_checks.item[i].id);
+	use_session(s, &row->s, USE_CHARGE);
+	return row;
+}
+
+/* Takes a row out of the store, without freeing it. */
+static void
+session_unlink(struct store *s, struct session_row *row)
+{
+	struct session_check *c;
+
+	use_session(s, &row->s, USE_RELEASE);
+	while ((c = SLIST_FIRST(&row->checks)) != NULL) {
+		SLIST_REMOVE_HEAD(&row->checks, session_entry);
+		RB_REMOVE(session_checks, &s->session_checks, c);
+		free(c);
+	}
+	RB_REMOVE(session_tree, &s->sessions, row);
+	RB_REMOVE(node_session_tree, &s->node_sessions, row);
 }
 
 /* ---- checks that follow a session ---- */
@@ -139,18 +194,22 @@ check_follows(const struct store *s, const struct health_check *c,
 	    strcmp(c->definition.session_name, str_or(x->name, "")) == 0;
 }
 
-/* Sets the status of the checks that follow a session. */
-static void
-checks_report(struct store *s, uint64_t index, const struct session *x,
-    bool exists, struct changes *ch)
+/*
+ * Sets the status of the checks that follow a session on its node.  Returns
+ * false if no check of that node follows any session.
+ */
+static bool
+checks_report(struct store *s, uint64_t index, struct node_row *n,
+    const struct session *x, bool exists, struct changes *ch)
 {
-	struct node_row *n = node_find(s, x->node);
 	struct health_check next;
 	struct check_row *c;
+	bool any = false;
 
 	if (n == NULL || str_empty(x->name))
-		return;
+		return true;
 	RB_FOREACH(c, check_tree, &n->checks) {
+		any |= check_is_for_session(&c->c);
 		if (!check_follows(s, &c->c, x))
 			continue;
 		schema_copy(&health_check_schema, &next, &c->c);
@@ -161,15 +220,20 @@ checks_report(struct store *s, uint64_t index, const struct session *x,
 		    exists ? "is active" : "has ended");
 		check_put(s, index, n, c->service, &next, ch);
 	}
+	return any;
 }
 
 void
 session_checks_fail(struct store *s, uint64_t index, struct changes *ch)
 {
+	const struct node_row *without = NULL;	/* has no such checks */
+
 	while (ch->ended.n > 0) {
 		struct session x = ch->ended.item[--ch->ended.n];
+		struct node_row *n = node_find(s, x.node);
 
-		checks_report(s, index, &x, false, ch);
+		if (n != without && !checks_report(s, index, n, &x, false, ch))
+			without = n;
 		schema_clear(&session_schema, &x);
 	}
 }
@@ -227,10 +291,34 @@ session_end(struct store *s, uint64_t index, struct session_row *row,
 	while ((q = LIST_FIRST(&row->bound)) != NULL)
 		query_remove(s, index, q, ch);
 	session_changed(s, index, &row->s, ch);
-	RB_REMOVE(session_tree, &s->sessions, row);
-	RB_REMOVE(node_session_tree, &s->node_sessions, row);
+	session_unlink(s, row);
 	*(struct session *)VEC_ADD(&ch->ended) = row->s;
 	free(row);
+}
+
+/* Returns the entry if it is for the same node and check, and else NULL. */
+static struct session_check *
+if_same_check(struct session_check *c, const struct session_check *want)
+{
+	return c != NULL && strcasecmp(c->id, want->id) == 0 &&
+	    strcasecmp(str_or(c->session->s.node, ""),
+	    str_or(want->session->s.node, "")) == 0 ? c : NULL;
+}
+
+/* The next entry for a check is another session's, and so stays valid. */
+static void
+end_for_check(struct store *s, uint64_t index, const char *node,
+    const char *check_id, struct changes *ch)
+{
+	struct session_row first = { .s.node = (char *)(uintptr_t)node };
+	struct session_check want = { .session = &first, .id = check_id };
+	struct session_check *c, *next;
+
+	c = RB_NFIND(session_checks, &s->session_checks, &want);
+	for (c = if_same_check(c, &want); c != NULL; c = next) {
+		next = if_same_check(RB_NEXT(session_checks, NULL, c), &want);
+		session_end(s, index, c->session, ch);
+	}
 }
 
 void
@@ -239,30 +327,17 @@ sessions_end(struct store *s, uint64_t index, const char *node,
 {
 	struct session_row *row, *next;
 
+	if (check_id != NULL) {
+		end_for_check(s, index, node, check_id, ch);
+		return;
+	}
 	for (row = session_first(s, node); row != NULL; row = next) {
 		next = session_next(row);
-		if (check_id == NULL || session_has_check(&row->s, check_id))
-			session_end(s, index, row, ch);
+		session_end(s, index, row, ch);
 	}
 }
 
 /* ---- beginnings ---- */
-
-/* Takes over what the source holds. */
-static struct session_row *
-session_insert(struct store *s, struct session *src)
-{
-	struct session_row *row;
-
-	row = xcalloc(1, sizeof(*row));
-	LIST_INIT(&row->held);
-	LIST_INIT(&row->bound);
-	row->s = *src;
-	memset(src, 0, sizeof(*src));
-	RB_INSERT(session_tree, &s->sessions, row);
-	RB_INSERT(node_session_tree, &s->node_sessions, row);
-	return row;
-}
 
 /* A check that follows the new session is about to pass. */
 static bool
@@ -331,7 +406,8 @@ session_create(struct store *s, uint64_t index, struct session *src,
 	src->create_index = src->modify_index = index;
 	row = session_insert(s, src);
 	session_changed(s, index, &row->s, ch);
-	checks_report(s, index, &row->s, true, ch);
+	(void)checks_report(s, index, node_find(s, row->s.node), &row->s, true,
+	    ch);
 	mp_str(&a->body, row->s.id);
 }
 
@@ -376,8 +452,7 @@ session_restore(struct store *s, struct session *src)
 	struct session_row *row;
 
 	if ((row = session_find(s, src->id)) != NULL) {
-		RB_REMOVE(session_tree, &s->sessions, row);
-		RB_REMOVE(node_session_tree, &s->node_sessions, row);
+		session_unlink(s, row);
 		schema_clear(&session_schema, &row->s);
 		free(row);
 	}
@@ -432,17 +507,6 @@ store_each_lost_lock(const struct store *old, const struct store *next,
 }
 
 /* ---- reading ---- */
-
-size_t
-store_node_sessions(const struct store *s, const char *node)
-{
-	struct session_row *row;
-	size_t n = 0;
-
-	for (row = session_first(s, node); row != NULL; row = session_next(row))
-		n++;
-	return n;
-}
 
 const struct session *
 store_session(const struct store *s, const char *id)

@@ -2,6 +2,8 @@
  * The accounts of the catalog's owners.  See store_use.h.
  */
 #include <sys/param.h>
+#include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +23,10 @@
 #define ROW_OVERHEAD	256
 /* A status and output count as this many bytes, so no result is refused. */
 #define RESULT_BYTES	256
+/* A session counts once for each unit, but 10,000 of any size always fit. */
+#define SESSION_UNIT_BYTES	512
+#define SESSION_WEIGHT_MAX	10
+#define SESSION_WORD_MAX	32
 
 struct store_use {
 	struct limit		 *limit;
@@ -63,6 +69,34 @@ store_use_check_bytes(const struct health_check *c)
 	encoded = row_bytes(&health_check_schema, &bare);
 	decoded = (weight_of_check(&bare, NULL, NULL) - 1) * WEIGHT_CHECK_BYTES;
 	return MAX(encoded, decoded) + MAX(status, RESULT_BYTES);
+}
+
+/* It ignores the fields that a session gets after it has been admitted. */
+size_t
+store_use_session_weight(const struct session *x)
+{
+	struct session	bare = *x;
+	size_t		bytes;
+
+	bare.id = bare.behavior = NULL;
+	bare.create_index = bare.modify_index = 0;
+	bytes = schema_size_lean(&session_schema, &bare);
+	return MIN(howmany(bytes, SESSION_UNIT_BYTES), SESSION_WEIGHT_MAX);
+}
+
+const char *
+store_use_session_owner(const struct session *x, struct owner_name *o)
+{
+	const char	*name = str_or(x->name, "");
+	size_t		 used = strlen(owner_of_node(o, x->node));
+	int		 len = 0;
+
+	while (len < SESSION_WORD_MAX && isalpha((unsigned char)name[len]))
+		len++;
+	if (len > 0)
+		(void)snprintf(o->text + used, sizeof(o->text) - used,
+		    " (sessions named %.*s...)", len, name);
+	return o->text;
 }
 
 static const char *
@@ -153,6 +187,17 @@ use_node(struct store *s, struct node_row *n, bool with_checks,
 }
 
 void
+use_session(struct store *s, const struct session *x, enum use_change change)
+{
+	const struct node_row	*n = node_find(s, x->node);
+	struct owner_name	 o;
+
+	if (n != NULL && n->session_use != NULL)
+		count(n->session_use, change, store_use_session_owner(x, &o),
+		    store_use_session_weight(x));
+}
+
+void
 use_query(struct store *s, const struct query_row *row, enum use_change change)
 {
 	struct owner_name	o;
@@ -201,6 +246,7 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 	};
 	struct service_row	*svc;
 	struct check_row	*c;
+	struct session_row	*x;
 	struct query_row	*q;
 
 	switch (kind) {
@@ -211,6 +257,11 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 	case STORE_USE_CHECKS:
 		RB_FOREACH(c, check_tree, &n->checks)
 			use_node_check(c, USE_CHARGE);
+		break;
+	case STORE_USE_SESSIONS:
+		for (x = session_first(s, n->n.node); x != NULL;
+		    x = session_next(x))
+			use_session(s, &x->s, USE_CHARGE);
 		break;
 	case STORE_USE_EXTERNAL:
 		store_each_node_with(s, &external, charge_external, s);
@@ -228,6 +279,7 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 	static const enum limit_id ids[] = {
 		[STORE_USE_SERVICES] = LIMIT_node_services,
 		[STORE_USE_CHECKS] = LIMIT_node_checks,
+		[STORE_USE_SESSIONS] = LIMIT_node_sessions,
 		[STORE_USE_EXTERNAL] = LIMIT_external_bytes,
 		[STORE_USE_QUERIES] = LIMIT_prepared_queries
 	};
@@ -241,7 +293,7 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 		if (n == NULL)
 			return NULL;
 		slot = kind == STORE_USE_SERVICES ? &n->service_use :
-		    &n->check_use;
+		    kind == STORE_USE_CHECKS ? &n->check_use : &n->session_use;
 	}
 	if ((u = *slot) == NULL) {
 		*slot = u = xcalloc(1, sizeof(*u));

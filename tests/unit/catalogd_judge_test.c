@@ -974,13 +974,13 @@ START_TEST(the_multiplier_raises_a_quota_and_refusals_are_counted)
 	struct limit_peak	*use;
 
 	closed_init(&c);
-	use = &c.w.srv->quota_use[USE_NODE_SESSIONS];
-	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 9999));
-	ck_assert(!quota_has_room(c.w.srv, USE_NODE_SESSIONS, 10000));
+	use = &c.w.srv->quota_use[USE_SUBJECT_TOKENS];
+	ck_assert(quota_has_room(c.w.srv, USE_SUBJECT_TOKENS, 9999));
+	ck_assert(!quota_has_room(c.w.srv, USE_SUBJECT_TOKENS, 10000));
 	c.w.srv->conf.quota_multiplier = 3;
-	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 29999));
-	ck_assert(!quota_has_room(c.w.srv, USE_NODE_SESSIONS, 30000));
-	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 5));
+	ck_assert(quota_has_room(c.w.srv, USE_SUBJECT_TOKENS, 29999));
+	ck_assert(!quota_has_room(c.w.srv, USE_SUBJECT_TOKENS, 30000));
+	ck_assert(quota_has_room(c.w.srv, USE_SUBJECT_TOKENS, 5));
 	ck_assert_uint_eq(use->value, 30000);
 	ck_assert_uint_eq(use->exceeded, 2);
 	closed_clear(&c);

@@ -1,7 +1,11 @@
 /*
  * Keys, locks and sessions as a function of entries.
  */
+#include <stdio.h>
+
+#include "catalogd/store/store_use.h"
 #include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 static const struct dir_entry *
@@ -338,6 +342,100 @@ count(const struct session *x, void *arg)
 	return true;
 }
 
+/* A session has a bit in `checks` for each check of its node that it names. */
+struct session_model {
+	char		id[40];
+	unsigned	node, checks, weight;	/* 0: it does not exist */
+};
+
+static const char *const model_nodes[] = { "n0", "n1", "N0", "N1" };
+static const char *const model_checks[] = { "a", "b", "c", "A", "B", "C" };
+
+static void
+create_random(struct fixture *f, struct rng *rng, struct session_model *m)
+{
+	unsigned node = rng_below(rng, 4), large = rng_below(rng, 4), c;
+	struct session x = of_session(m->id, model_nodes[node], NULL, "");
+
+	m->node = node % 2;
+	m->checks = 0;
+	m->weight = large == 3 ? 10 : 1 + large;
+	xasprintf(&x.name, "job%*s", large == 3 ? 16000 : 512 * (int)large, "");
+	for (unsigned n = rng_below(rng, 4); n > 0; n--) {
+		m->checks |= 1u << (c = rng_below(rng, 6)) % 3;
+		if (rng_below(rng, 3) == 0)
+			((struct service_check_ref *)VEC_ADD(
+			    &x.service_checks))->id = xstrdup(model_checks[c]);
+		else
+			strs_add(rng_below(rng, 2) ? &x.checks : &x.node_checks,
+			    model_checks[c]);
+	}
+	session_op(f, "create", &x);
+	ck_assert_ptr_null(f->a.error);
+}
+
+/* Lets a check fail or removes it, or else removes the node. */
+static void
+fail_random(struct fixture *f, struct rng *rng, struct session_model *all,
+    size_t n)
+{
+	unsigned node = rng_below(rng, 2), c = rng_below(rng, 6);
+	unsigned how = rng_below(rng, 8);
+
+	if (how < 4)
+		put_check(f, model_nodes[node], model_checks[c], "", "critical");
+	else
+		drop(f, model_nodes[node], "", how == 7 ? "" : model_checks[c]);
+	for (size_t i = 0; i < n; i++)
+		if (all[i].node == node &&
+		    (how == 7 || (all[i].checks & 1u << c % 3) != 0))
+			all[i].weight = 0;
+}
+
+START_TEST(sessions_end_with_their_checks_and_are_counted_by_size)
+{
+	struct session_model all[100] = { 0 }, *m;
+	struct store_use *use;
+	struct fixture f;
+	struct rng rng;
+	uint64_t weight;
+
+	setup(&f);
+	rng_seed(&rng, 1);
+	for (size_t i = 0; i < NELEM(all); i++)
+		snprintf(all[i].id, sizeof(all[i].id), "%.28s%08zu", S1, i);
+	for (unsigned step = 0; step < 1500; step++) {
+		for (unsigned i = 0; i < 6; i++)
+			put_check(&f, model_nodes[i % 2], model_checks[i / 2], "",
+			    "passing");
+		m = &all[rng_below(&rng, NELEM(all))];
+		if (step % 400 == 399)
+			ck_restored(&f);
+		else if (rng_below(&rng, 30) == 0)
+			fail_random(&f, &rng, all, NELEM(all));
+		else if (m->weight == 0)
+			create_random(&f, &rng, m);
+		else if (rng_below(&rng, 4) == 0) {
+			destroy(&f, m->id);
+			m->weight = 0;
+		}
+		weight = 0;
+		for (m = all; m < all + NELEM(all); m++) {
+			if ((store_session(f.s, m->id) != NULL) != (m->weight > 0))
+				ck_abort_msg("step %u: session %s", step, m->id);
+			weight += m->node == step % 2 ? m->weight : 0;
+		}
+		use = store_use_get(f.s, STORE_USE_SESSIONS,
+		    model_nodes[step % 2]);
+		ck_assert_uint_eq(use == NULL ? 0 :
+		    limit_used(store_use_limit(use)), weight);
+		if (use != NULL)
+			store_use_drop(use);
+	}
+	teardown(&f);
+}
+END_TEST
+
 START_TEST(sessions_of_a_node)
 {
 	struct fixture f;
@@ -366,4 +464,5 @@ UNIT_MAIN("catalogd_kv", same_value_keeps_its_index_and_wakes_nobody,
     lock_needs_a_session_that_exists,
     end_of_a_session_frees_or_deletes_its_keys,
     session_needs_a_node_and_checks_that_stand,
-    what_a_session_stands_on_ends_it, sessions_of_a_node)
+    what_a_session_stands_on_ends_it, sessions_of_a_node,
+    sessions_end_with_their_checks_and_are_counted_by_size)

@@ -5,8 +5,10 @@
 #include <stdio.h>
 
 #include "catalogd/server/snapshot/consul_raftdb.h"
+#include "catalogd/store/store_token_index.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define CONSUL "tests/vectors/consul"
@@ -699,6 +701,137 @@ START_TEST(refuses_records_without_an_id)
 }
 END_TEST
 
+/* ---- the indexes ---- */
+
+#define SUBJECT "cccccccc-000"
+
+struct scan {
+	enum token_key		 key;
+	const char		*value;		/* NULL: all tokens match */
+	struct strs		 secrets;
+	struct subject_use	 use[2];
+};
+
+static bool
+links_have(const struct acl_link_vec *v, const char *id)
+{
+	for (size_t i = 0; i < v->n; i++)
+		if (strcasecmp(v->item[i].id, id) == 0)
+			return true;
+	return false;
+}
+
+static bool
+has_value(const struct acl_token *t, enum token_key key, const char *value)
+{
+	switch (key) {
+	case TOKEN_KEY_POLICY:
+		return links_have(&t->policies, value);
+	case TOKEN_KEY_ROLE:
+		return links_have(&t->roles, value);
+	case TOKEN_KEY_METHOD:
+		return strcasecmp(str_or(t->auth_method, ""), value) == 0;
+	case TOKEN_KEY_SERVICE:
+		return t->service_identities.n > 0;
+	default:
+		return t->node_identities.n == 1;
+	}
+}
+
+static bool
+scan_token(const struct acl_token *t, void *arg)
+{
+	struct scan *x = arg;
+	struct subject_use *use = &x->use[t->accessor[strlen(SUBJECT)] - '0'];
+
+	if (x->value == NULL || has_value(t, x->key, x->value))
+		strs_add(&x->secrets, t->secret);
+	use->tokens++;
+	use->bytes += strlen(str_or(t->description, ""));
+	return true;
+}
+
+static void
+ck_index(struct store *s, enum token_key key, const char *value)
+{
+	struct scan all = { key, value, { 0 }, { { 0 } } }, found = { 0 };
+	uint64_t visits = store_count_visits(s);
+	struct subject_use use;
+
+	store_each_acl_token_with(s, key, value, scan_token, &found);
+	ck_assert_uint_eq(store_count_visits(s) - visits, found.secrets.n);
+	store_each_acl_token(s, scan_token, &all);
+	ck_assert_uint_eq(found.secrets.n, all.secrets.n);
+	for (size_t i = 0; i < all.secrets.n; i++)
+		ck_assert(str_equal(found.secrets.item[i], all.secrets.item[i]));
+	for (int i = 0; i < 2; i++) {
+		use = store_acl_subject_use(s, i ? SUBJECT "1" : SUBJECT "0");
+		ck_assert_uint_eq(use.tokens, all.use[i].tokens);
+		ck_assert_uint_eq(use.bytes, all.use[i].bytes);
+	}
+	strs_clear(&all.secrets);
+	strs_clear(&found.secrets);
+}
+
+/* Some entries have a second token that fails, so that the first is undone. */
+static void
+write_random_token(struct fixture *f, struct rng *rng, unsigned n, bool drop)
+{
+	struct acl_link policies[] = { { .id = S(P1) }, { .id = S(P1) },
+	    { .id = S(P2) } }, role = { .id = S(R1) };
+	struct acl_service_identity web = { .service = S("web") };
+	struct acl_node_identity nodes[] = { { S("n1"), S("dc1") },
+	    { S("n2"), S("dc1") } };
+	char accessor[40] = "", secret[8] = "";
+	struct acl_token t[2] = { token(accessor, secret) };
+	struct acl_tokens_set e = { .replicated = true,
+	    .tokens = { t, 1 + (rng_below(rng, 8) == 0), true } };
+
+	snprintf(accessor, sizeof(accessor), SUBJECT "%u-4000-8000-%012u",
+	    n % 2, n);
+	snprintf(secret, sizeof(secret), "s%u", n * 37 % 101);
+	t->description = S(&"a description"[rng_below(rng, 13)]);
+	t->policies = (struct acl_link_vec){ policies, rng_below(rng, 4), true };
+	t->roles = (struct acl_link_vec){ &role, rng_below(rng, 2), true };
+	t->auth_method = rng_below(rng, 2) ? S("Jwt") : NULL;
+	t->service_identities.item = &web;
+	t->service_identities.set = t->node_identities.set = true;
+	t->service_identities.n = rng_below(rng, 2);
+	t->node_identities.item = nodes;
+	t->node_identities.n = rng_below(rng, 3);
+	if (drop)
+		DELETE(f, tokens, TOKENS, accessor);
+	else
+		ck_assert((*put_acl(f, ENTRY_ACL_TOKENS, &acl_tokens_set_schema,
+		    &e) == '\0') == (e.tokens.n == 1));
+}
+
+START_TEST(the_indexes_agree_with_a_scan)
+{
+	struct fixture f;
+	struct rng rng;
+
+	setup(&f);
+	rng_seed(&rng, 1);
+	set_policy(&f, P1, "one");
+	set_policy(&f, P2, "two");
+	set_role(&f, R1, "role", P1);
+	for (int step = 0; step < 900; step++) {
+		/* The subjects grow and shrink in turn. */
+		write_random_token(&f, &rng, rng_below(&rng, 64),
+		    rng_below(&rng, 10) < (step / 150 % 2 ? 8 : 1));
+		if (step % 400 == 399)
+			ck_again(&f);
+		ck_index(f.s, TOKEN_KEY_POLICY, step % 2 ? P1 : P2);
+		ck_index(f.s, TOKEN_KEY_ROLE, R1);
+		ck_index(f.s, TOKEN_KEY_METHOD, "jwt");
+		ck_index(f.s, TOKEN_KEY_SERVICE, "WEB");
+		ck_index(f.s, TOKEN_KEY_NODE, "N1");
+	}
+	teardown(&f);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_store_acl", finds_tokens_by_secret_and_accessor,
     refuses_tokens_in_words_of_consul, keeps_when_a_row_was_made,
     sets_tokens_only_if_they_did_not_change,
@@ -709,4 +842,4 @@ UNIT_MAIN("catalogd_store_acl", finds_tokens_by_secret_and_accessor,
     knows_which_of_many_expires_next,
     carries_out_legacy_entries, opens_what_earlier_versions_kept,
     opens_a_consul_log_that_an_earlier_version_took_over,
-    refuses_records_without_an_id)
+    refuses_records_without_an_id, the_indexes_agree_with_a_scan)

@@ -10,6 +10,7 @@
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
+#include "catalogd/store/store_token_index.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
 
@@ -89,7 +90,8 @@ node_token_revoke(struct server *srv, const char *node, const char *datacenter)
 	struct wbuf w;
 
 	xasprintf(&r.description, TICKET_TOKEN_TEXT, node);
-	store_each_acl_node_token(srv->store, node, add_if_issued, &r);
+	store_each_acl_token_with(srv->store, TOKEN_KEY_NODE, node,
+	    add_if_issued, &r);
 	if (r.entry.ids.n > 0) {
 		wb_init(&w, 0);
 		store_entry_acl(&w, ENTRY_ACL_TOKENS_DELETE,

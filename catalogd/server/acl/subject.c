@@ -6,24 +6,12 @@
 
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/subject.h"
+#include "catalogd/store/store_token_index.h"
 #include "common/base/digest.h"
 #include "common/model/owner.h"
 
 /* The first two groups of a UUID.  The rest has 74 random bits. */
 #define PREFIX_LEN	OWNER_SUBJECT_LEN
-
-struct usage {
-	size_t	tokens, bytes, tokens_max;
-};
-
-static bool
-count_token(const struct acl_token *t, void *arg)
-{
-	struct usage *u = arg;
-
-	u->bytes += strlen(str_or(t->description, ""));
-	return ++u->tokens < u->tokens_max;
-}
 
 static void
 make_prefix(const char *issuer, const char *subject,
@@ -45,15 +33,16 @@ subject_admit(struct server *srv, const char *issuer, const char *subject,
     struct acl_token *t, struct reply *r)
 {
 	char prefix[PREFIX_LEN + 1], accessor[37];
-	struct usage u = { .tokens_max = quota_max(srv, USE_SUBJECT_TOKENS) };
+	struct subject_use u;
 
 	make_prefix(issuer, subject, prefix);
-	store_each_acl_accessor(srv->store, prefix, count_token, &u);
+	u = store_acl_subject_use(srv->store, prefix);
 	if (!quota_has_room(srv, USE_SUBJECT_TOKENS, u.tokens) ||
 	    !quota_has_room(srv, USE_SUBJECT_BYTES, u.bytes)) {
 		reply_error(r, "this subject has too many tokens (limit: %zu, "
 		    "with %zu bytes of descriptions); log out, or delete "
-		    "tokens whose accessor begins with %s", u.tokens_max,
+		    "tokens whose accessor begins with %s",
+		    quota_max(srv, USE_SUBJECT_TOKENS),
 		    quota_max(srv, USE_SUBJECT_BYTES), prefix);
 		return false;
 	}

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_acl_hash.h"
+#include "catalogd/store/store_token_index.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"
@@ -321,39 +322,16 @@ struct listing {
 	bool				 secrets;
 };
 
-static bool
-is_for_service(const struct acl_token *t, const char *name)
-{
-	const struct acl_templated *p;
-
-	for (size_t i = 0; i < t->service_identities.n; i++)
-		if (strcasecmp(str_or(t->service_identities.item[i].service,
-		    ""), name) == 0)
-			return true;
-	for (size_t i = 0; i < t->templated.n; i++) {
-		p = &t->templated.item[i];
-		if (strcmp(str_or(p->name, ""), ACL_TEMPLATE_SERVICE) == 0 &&
-		    strcasecmp(str_or(acl_templated_variable(p), ""),
-		    name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Neither local nor global ones asked for: both. */
 static bool
 is_listed(const struct acl_token *t, const struct acl_token_list *req)
 {
 	if (req->local != req->global && t->local != req->local)
 		return false;
+	/* The index also has the links to a policy or role that is gone. */
 	if (!str_empty(req->policy) && !acl_links_have(&t->policies, req->policy))
 		return false;
 	if (!str_empty(req->role) && !acl_links_have(&t->roles, req->role))
-		return false;
-	if (!str_empty(req->auth_method) && strcasecmp(req->auth_method,
-	    str_or(t->auth_method, "")) != 0)
-		return false;
-	if (!str_empty(req->service) && !is_for_service(t, req->service))
 		return false;
 	return !acl_expired(t);
 }
@@ -389,14 +367,29 @@ acl_token_list_read(struct server *srv, const void *arg,
 	struct listing l = {
 		.req = req, .a.tokens.set = true, .secrets = sees_secrets(r)
 	};
+	const char *const values[] = {
+		[TOKEN_KEY_POLICY] = req->policy, [TOKEN_KEY_ROLE] = req->role,
+		[TOKEN_KEY_METHOD] = req->auth_method,
+		[TOKEN_KEY_SERVICE] = req->service
+	};
+	enum token_key key = 0;
+	size_t filters = 0;
 
-	if (!str_empty(req->policy) + !str_empty(req->role) +
-	    !str_empty(req->auth_method) + !str_empty(req->service) > 1) {
+	for (enum token_key k = 0; k < NELEM(values); k++)
+		if (!str_empty(values[k])) {
+			key = k;
+			filters++;
+		}
+	if (filters > 1) {
 		reply_error(r, "can only filter by one of policy, role, or "
 		    "methodName at a time");
 		return;
 	}
-	store_each_acl_token(srv->store, list_token, &l);
+	if (filters == 0)
+		store_each_acl_token(srv->store, list_token, &l);
+	else
+		store_each_acl_token_with(srv->store, key, values[key],
+		    list_token, &l);
 	META_PUT(&l.a, meta);
 	reply_schema(r, &acl_tokens_answer_schema, &l.a);
 	free(l.a.tokens.item);

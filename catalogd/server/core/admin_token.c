@@ -7,6 +7,7 @@
 #include "catalogd/server/core/admin_token.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/store/store_token_index.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
 #include "common/types/acl.h"
@@ -85,7 +86,8 @@ choose(const struct server *srv, const char *deleted)
 	struct choice c = { .configured = srv->conf.acl.master,
 	    .deleted = str_or(deleted, "") };
 
-	store_each_acl_manager(srv->store, consider, &c);
+	store_each_acl_token_with(srv->store, TOKEN_KEY_POLICY,
+	    ACL_POLICY_MANAGEMENT, consider, &c);
 	return c.secret;
 }
 

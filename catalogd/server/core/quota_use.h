@@ -11,7 +11,8 @@
 #include "catalogd/store/store_use.h"
 #include "common/types/limits.h"
 
-#define QUOTA_NODE_SESSIONS	10000
+/* They all end in one log entry, which must not delay Raft's heartbeats. */
+#define QUOTA_NODE_SESSIONS	100000
 #define QUOTA_QUERIES		20000	/* in the datacenter */
 #define QUOTA_SUBJECT_TOKENS	10000
 #define QUOTA_SUBJECT_BYTES	(2u << 20)	/* of their descriptions */

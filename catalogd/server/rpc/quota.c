@@ -333,12 +333,15 @@ quota_coordinate(struct server *srv, const struct coordinate_update *q,
 bool
 quota_session(struct server *srv, const struct session *x, struct reply *r)
 {
-	return is_exempt(r) ||
-	    (size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r) &&
-	    (quota_has_room(srv, USE_NODE_SESSIONS,
-	    store_node_sessions(srv->store, x->node)) ||
-	    node_is_full(x->node, "sessions",
-	    quota_max(srv, USE_NODE_SESSIONS), r)));
+	struct owner_name o;
+
+	if (is_exempt(r))
+		return true;
+	return size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r) &&
+	    (quota_reserve(srv, USE_NODE_SESSIONS, STORE_USE_SESSIONS, x->node,
+	    store_use_session_owner(x, &o), store_use_session_weight(x)) ||
+	    node_is_full(x->node, "sessions", quota_max(srv, USE_NODE_SESSIONS),
+	    r));
 }
 
 /* Returns true if the query counts toward the quota of its session. */

@@ -5,8 +5,8 @@
  *
  * Each function returns false and sets the reply's error if a quota is
  * exceeded.  Writes that have not been applied yet count only for the quotas
- * that owners share: a node's services and checks, and the external checks.
- * docs/reference/limits.md lists the main values.
+ * that owners share, which store_use.h lists.  docs/reference/limits.md has the
+ * main values.
  */
 #ifndef CATALOGD_SERVER_RPC_QUOTA_H
 #define CATALOGD_SERVER_RPC_QUOTA_H
