@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <dirent.h>
 #include <errno.h>
-#include <limits.h>
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +19,7 @@
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/agent_sidecar.h"
 #include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/journaled_file.h"
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/remembered.h"
@@ -30,7 +30,6 @@
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
 #include "common/base/log.h"
-#include "common/base/siphash.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
 
@@ -81,7 +80,7 @@ struct agent_files {
 	writer_done_fn	*done;
 	void		*arg;
 	int		 last_error;	/* of background writes */
-	uint64_t	 claims_hash;	/* of CLAIMS_FILE; 0: not known */
+	struct journaled_file *claims;
 	struct state_queue *states;
 	struct agent	*agent;		/* knows the owners of the states */
 };
@@ -245,6 +244,9 @@ agent_files_open(const char *dir, struct writer *writer)
 	f->states = state_queue_new(writer, on_change, f);
 	/* "/" would make "//services". */
 	f->dir = xstrdup(strcmp(dir, "/") == 0 ? "" : dir);
+	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
+	f->claims = journaled_file_new(path, writer, on_change, f);
+	free(path);
 	for (i = 0; i < NDIRS; i++) {
 		xasprintf(&path, "%s/%s", f->dir, subdir[i]);
 		if ((rc = dir_make(path, 0700)) == -1)
@@ -266,6 +268,7 @@ agent_files_free(struct agent_files *f)
 	if (f == NULL)
 		return;
 	(void)agent_files_flush(f);
+	journaled_file_free(f->claims);
 	state_queue_free(f->states);
 	free(f->dir);
 	free(f);
@@ -531,8 +534,6 @@ on_change(void *arg, int error)
 	if (error != 0 && error != f->last_error)
 		log_warnx("cannot update the stored services and checks: %s",
 		    writer_strerror(error));
-	if (error != 0)
-		f->claims_hash = 0;
 	f->last_error = error;
 }
 
@@ -671,21 +672,15 @@ void
 agent_files_save_claims(struct agent_files *f, struct agent *a)
 {
 	struct persisted_claims	 p = { 0 };
-	uint64_t		 hash;
 	size_t			 len;
-	char			*path, *text;
+	char			*text;
 
 	if (f->dir == NULL)
 		return;
 	ports_record(a->ports, &p.ports, &p.claims);
 	reserved_ids_record(a->reserved_ids, &p);
 	text = persist_encode(&persisted_claims_schema, &p, &len);
-	if ((hash = siphash_private(text, len)) != f->claims_hash) {
-		f->claims_hash = hash;
-		xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
-		change(f, WRITER_REPLACE, path, text);
-	}
-	free(text);
+	journaled_file_save(f->claims, text, len);
 	schema_clear(&persisted_claims_schema, &p);
 }
 
@@ -1008,7 +1003,7 @@ load_claims(struct agent_files *f, struct agent *a)
 
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
 	/* Stored registrations always load, so their record has no limit. */
-	if ((text = file_read(path, SSIZE_MAX, &len)) == NULL) {
+	if ((text = journaled_file_read(path, &len)) == NULL) {
 		if ((found = errno != ENOENT))
 			ignore_file(f, path, strerror(errno));
 	} else if (persist_decode_claims(text, len, &p, err,

@@ -11,6 +11,12 @@
 void delta_put(struct wbuf *, const void *fresh, size_t n, size_t at,
     size_t len);
 /*
+ * Writes the delta between two versions.  It gives up early, and sets the
+ * buffer's error, if the delta exceeds the buffer's limit.
+ */
+void delta_make(const void *old, size_t old_len, const void *next, size_t len,
+    struct wbuf *);
+/*
  * Writes the new version behind what `to` has.  -1: that is no delta to these
  * old bytes, or the result has no room.
  */

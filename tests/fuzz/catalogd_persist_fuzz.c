@@ -2,8 +2,11 @@
  * The agent's files.  The first byte says which kind; what was read is written
  * and read again and has to be the same, and the agent has to survive it.
  */
+#include <zlib.h>
+
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/journaled_file.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/agent/restore.h"
@@ -128,11 +131,32 @@ try_state(const char *p, size_t n)
 	schema_clear(&persisted_state_schema, &s);
 }
 
+/* Replays the input as a journal, and as the delta of a valid entry. */
+static void
+try_journal(const uint8_t *p, size_t n)
+{
+	char		*text = xstrdup("{\"Claims\":[]}");
+	size_t		 len = strlen(text);
+	struct wbuf	 w;
+
+	(void)journaled_file_replay(&text, &len, p, n);
+	wb_init(&w, 0);
+	wb_u32(&w, (uint32_t)n);
+	wb_bytes(&w, p, n);
+	wb_u32(&w, (uint32_t)crc32_z(crc32_z(0, (uint8_t *)text, len), p, n));
+	if (journaled_file_replay(&text, &len, w.p, w.len) > w.len ||
+	    text[len] != '\0')
+		abort();
+	wb_free(&w);
+	free(text);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	if (n == 0)
 		return 0;
+	try_journal(p + 1, n - 1);
 	switch (p[0] % 3) {
 	case 0:
 		try_service((const char *)p + 1, n - 1);

@@ -1,7 +1,8 @@
 /*
  * Any bytes as a difference to some: the first says how many of those that
  * follow are the old ones.  What comes out is within its limit, and is whole:
- * one new byte more makes it that much longer.
+ * one new byte more makes it that much longer.  The same bytes are also two
+ * versions, and their delta must turn the first into the second.
  */
 #include <stdlib.h>
 
@@ -10,6 +11,21 @@
 #define RESULT_MAX 65536
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+static void
+round_trip(const uint8_t *old, size_t old_len, const uint8_t *next, size_t len)
+{
+	struct wbuf	d, to;
+
+	wb_init(&d, 0);
+	wb_init(&to, 0);
+	delta_make(old, old_len, next, len, &d);
+	if (delta_apply(old, old_len, d.p, d.len, &to) == -1 || to.len != len ||
+	    (len > 0 && memcmp(to.p, next, len) != 0))
+		abort();
+	wb_free(&to);
+	wb_free(&d);
+}
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -20,6 +36,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size == 0 || (size_t)data[0] > size - 1)
 		return 0;
 	n = *data++;
+	round_trip(data, n, data + n, size - 1 - n);
+	round_trip(data, size - 1, data + n, size - 1 - n);
 	wb_init(&d, 0);
 	wb_init(&to, RESULT_MAX);
 	wb_bytes(&d, data + n, size - 1 - n);
