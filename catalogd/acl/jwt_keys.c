@@ -17,6 +17,7 @@
 
 #include "catalogd/acl/jwt.h"
 #include "common/base/util.h"
+#include "common/pki/pem_cache.h"
 
 #define RSA_BITS_MIN	2048	/* RFC 7518, 3.3 */
 #define NUMBER_MAX	2048	/* bytes of a key's number: 16384 bits */
@@ -105,15 +106,15 @@ add(struct jwt_keys *k, EVP_PKEY *pkey, const char *kid)
 
 /* ---- PEM ---- */
 
-bool
-jwt_keys_add_pem(struct jwt_keys *k, const char *pem)
+static EVP_PKEY *
+read_public_key(const char *pem)
 {
 	BIO		*bio = BIO_new_mem_buf(pem, -1);
 	EVP_PKEY	*pkey = NULL;
 	X509		*cert;
 
 	if (bio == NULL)
-		return false;
+		return NULL;
 	if ((pkey = PEM_read_bio_PUBKEY(bio, NULL, NULL, no_phrase)) == NULL) {
 		(void)BIO_reset(bio);
 		cert = PEM_read_bio_X509(bio, NULL, NULL, no_phrase);
@@ -122,7 +123,13 @@ jwt_keys_add_pem(struct jwt_keys *k, const char *pem)
 		X509_free(cert);
 	}
 	BIO_free(bio);
-	return add(k, pkey, "");
+	return pkey;
+}
+
+bool
+jwt_keys_add_pem(struct jwt_keys *k, const char *pem)
+{
+	return add(k, pem_cache_key(pem, read_public_key), "");
 }
 
 /* ---- key sets ---- */

@@ -17,6 +17,7 @@
 
 #include "catalogd/ca/ca.h"
 #include "catalogd/ca/ca_i.h"
+#include "common/pki/pem_cache.h"
 #include "common/pki/x509.h"
 #include "common/base/util.h"
 
@@ -271,8 +272,8 @@ signer_open(const struct ca *ca, struct signer *s, char *err, size_t errlen)
 {
 	const char	*why = NULL;
 
-	s->cert = crt_read(str_or(ca->cert, ""));
-	s->key = crt_read_key(str_or(ca->key, ""));
+	s->cert = pem_cache_cert(str_or(ca->cert, ""));
+	s->key = pem_cache_key(str_or(ca->key, ""), crt_read_key);
 	if (s->cert == NULL)
 		why = "cannot parse the CA certificate";
 	else if (s->key == NULL)
@@ -454,8 +455,8 @@ ca_intermediate_sign(const struct ca *ca, const struct ca_request *req,
 bool
 ca_has_signed(const char *issuer, const char *cert)
 {
-	X509	*by = crt_read(str_or(issuer, ""));
-	X509	*x = crt_read(str_or(cert, ""));
+	X509	*by = pem_cache_cert(str_or(issuer, ""));
+	X509	*x = pem_cache_cert(str_or(cert, ""));
 	bool	 yes;
 
 	yes = by != NULL && x != NULL &&
@@ -497,7 +498,7 @@ look_serial(const X509 *x, struct ca_facts *f)
 int
 ca_look(const char *pem, struct ca_facts *f, char *err, size_t errlen)
 {
-	X509				*x = crt_read(str_or(pem, ""));
+	X509				*x = pem_cache_cert(str_or(pem, ""));
 	const ASN1_OCTET_STRING		*id;
 	uint8_t				 hash[SHA_DIGEST_LENGTH];
 	unsigned			 n = sizeof(hash);

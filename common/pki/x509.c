@@ -168,7 +168,8 @@ add_own_id(X509 *x)
 {
 	ASN1_OCTET_STRING	*id = ASN1_OCTET_STRING_new();
 	unsigned char		*der = NULL, hash[SHA256_DIGEST_LENGTH];
-	int			 n = i2d_PUBKEY(X509_get0_pubkey(x), &der);
+	int			 n = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(x),
+				    &der);
 	bool			 ok = id != NULL && n > 0;
 
 	if (ok) {
