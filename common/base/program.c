@@ -34,6 +34,15 @@ program_is_static(void)
 	return static_libraries != NULL;
 }
 
+/* A file that has been replaced has no name left. */
+bool
+program_is_replaced(void)
+{
+	struct stat	st;
+
+	return stat("/proc/self/exe", &st) == 0 && st.st_nlink == 0;
+}
+
 const char *
 program_libraries(void)
 {

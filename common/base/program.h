@@ -10,6 +10,8 @@
 /* Declares that this process runs from the static file.  Keeps the pointer. */
 void program_set_static(const char *libraries);
 bool program_is_static(void);
+/* Returns true if this process's file has been replaced or removed. */
+bool program_is_replaced(void);
 /* Returns a line for each library in the static file, or NULL outside it. */
 const char *program_libraries(void);
 /*
