@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "common/base/util.h"
+#include "common/model/history_author.h"
 #include "common/types/history.h"
 #include "common/types/lease.h"
 #include "discoctl/lib/ctl.h"
@@ -41,25 +42,24 @@ by_place(const void *a, const void *b)
 	return d != 0 ? d : newest_first(a, b);
 }
 
-/* With ACLs, the author's token precedes these words. */
 static struct change
 change_of(const struct json *row, size_t order)
 {
-	const char	*by = text_of(row, "By"), *node = text_of(row, "Node");
-	bool		 setting = strstr(by, AUTHOR_CRITICAL) != NULL;
+	const char	*node = text_of(row, "Node");
+	enum author	 author = history_author_kind(text_of(row, "By"));
 
 	return (struct change){
 		.instance = {
 			.service = text_of(row, "Service"),
 			.id = text_of(row, "ServiceID"),
 			.node = node, .time = text_of(row, "Time"),
-			.by_agent = setting && strncmp(node, LEASE_NODE_PREFIX,
+			.by_agent = author == AUTHOR_KIND_CRITICAL &&
+			    strncmp(node, LEASE_NODE_PREFIX,
 			    strlen(LEASE_NODE_PREFIX)) != 0
 		},
 		.order = order,
 		.is_removal = str_equal(text_of(row, "To"), "deregistered") &&
-		    (setting || strstr(by, AUTHOR_SHARED_CHECKS) != NULL ||
-		    strstr(by, AUTHOR_EXTERNAL_CHECKS) != NULL)
+		    author != AUTHOR_KIND_OTHER
 	};
 }
 
