@@ -40,10 +40,18 @@ export const badge = (status, prefix = "") => state(status, prefix + (STATUSES.i
 const worst = statuses => STATUSES.find(s => statuses.includes(s)) ?? "passing";
 
 /**
- * A sidecar's alias check only repeats a check of its instance.
- * @param {Check} c @returns {boolean}
+ * Returns the check of its instance that a sidecar's alias check repeats, or null.  The health
+ * routes have no field for that, so this parses the output, whose format is Consul's.
+ * @param {Check} c @returns {{ maintenance: boolean, output: string } | null}
  */
-export const repeats = c => ownerOf(c.ServiceName) !== "" && c.Output.startsWith("Aliased check \"");
+function aliased(c) {
+	const parts = ownerOf(c.ServiceName) === "" ? null : /^Aliased check "(.*?)" failing: (.*)$/s.exec(c.Output);
+
+	return parts && { maintenance: /^(Node|Service) Maintenance Mode$/.test(parts[1]), output: parts[2] };
+}
+
+/** @param {Check} c @returns {boolean} */
+export const repeats = c => aliased(c) !== null;
 
 /**
  * A check is waiting if an agent will run it, and it is still as it was registered a short time ago.
@@ -52,9 +60,9 @@ export const repeats = c => ownerOf(c.ServiceName) !== "" && c.Output.startsWith
 export function checkStatus(c) {
 	if (c.Status !== "critical")
 		return c.Status;
-	if (/^_(node|service)_maintenance/.test(c.CheckID) || (repeats(c) && /^[^"]*"(Node|Service) Maintenance Mode"/.test(c.Output)))
+	if (/^_(node|service)_maintenance/.test(c.CheckID) || aliased(c)?.maintenance)
 		return "maintenance";
-	const silent = c.Output === "" || (repeats(c) && c.Output.endsWith("\" failing: "));
+	const silent = (aliased(c)?.output ?? c.Output) === "";
 
 	return silent && (c.Type || c.Definition?.Interval) && c.CreateIndex === c.ModifyIndex &&
 		(c.CreateIndex ?? Infinity) > overdue.index ? "waiting" : "critical";
