@@ -19,8 +19,14 @@ void catalogd_conf_item(struct child *, enum conf_kind, struct rbuf *, void *);
  * loads what is stored in the given files, but writes only to catalogd's own.
  */
 void catalogd_defs_load(struct catalogd *, struct agent_files *);
-void catalogd_defs_reload(struct catalogd *);
+void catalogd_defs_update(struct catalogd *, enum files_pass);
 void catalogd_defs_clear(struct catalogd *);
+
+/* catalogd_carryover.c: the API's changes, for the next catalogd. */
+void catalogd_carryover_save(struct catalogd *);
+void catalogd_carryover_add(const struct override *, void *catalogd);
+/* Call it before the definitions are loaded. */
+void catalogd_carryover_restore(struct catalogd *);
 
 /* catalogd_agent.c: the side effects of the local agent. */
 void catalogd_log(bool warning, const char *owner, const char *text, void *arg);

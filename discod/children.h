@@ -37,11 +37,11 @@ void kids_start(struct parent *);
 /* Sends the current configuration to the children. */
 void kids_send_conf(struct parent *);
 
-/*
- * Sends it to one daemon after the host's addresses have changed.  Unlike a
- * reload, this keeps the tokens and registrations that the API has changed.
- */
-void kids_send_addresses(struct parent *, enum proc);
+/* Sends it to one daemon. */
+void kids_send_conf_to(struct parent *, enum proc);
+
+/* Closes the daemons' carry-over files, which a forked worker must not have. */
+void kids_close_carryover(struct parent *);
 
 /* Takes the certificate from auto_encrypt, and gives it to apid if needed. */
 void kids_use_issued(struct parent *, struct conf_tls *);

@@ -274,7 +274,6 @@ end_by_signal(struct parent *p, int signo, bool leave)
 static void
 reap(struct parent *p)
 {
-	char	err[4096];
 	pid_t	pid;
 	int	status;
 
@@ -283,7 +282,7 @@ reap(struct parent *p)
 		if (pid != p->renewing)
 			kids_exited(p, pid, status);
 		else if (secure_renewed(p, status))
-			(void)suite_reload(p, err, sizeof(err));
+			(void)suite_refresh(p);
 	}
 	secure_store_servers(p);
 }

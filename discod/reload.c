@@ -1,5 +1,5 @@
 /*
- * Reloading the configuration, on a signal, a call or a change of its files.
+ * Reloads and refreshes of the configuration; see reload.h.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,13 +22,19 @@
 #include "discod/socket_acl.h"
 #include "discod/takeover/standby.h"
 
+/* Logs the warnings, except those in the list of known ones. */
+static void
+log_warnings(const struct config *cfg, const struct strs *known)
+{
+	for (size_t i = 0; i < cfg->warnings.n; i++)
+		if (known == NULL || !strs_has(known, cfg->warnings.item[i]))
+			log_warnx("configuration: %s", cfg->warnings.item[i]);
+}
+
 void
 suite_log_warnings(const struct config *cfg)
 {
-	size_t	i;
-
-	for (i = 0; i < cfg->warnings.n; i++)
-		log_warnx("configuration: %s", cfg->warnings.item[i]);
+	log_warnings(cfg, NULL);
 }
 
 /* The first line without what stands in quotes: that may be a secret of the
@@ -91,11 +97,79 @@ log_refusal(const char *err)
 	    "reload: failed; the previous configuration stays in effect");
 }
 
+/*
+ * Replaces the running configuration, and sends it to the daemons.  catalogd
+ * ends the API's changes only if the number of reloads has risen.
+ */
+static void
+adopt(struct parent *p, struct config *cfg, bool requested)
+{
+	const bool steps = cfg->order != p->cfg.order;
+
+	log_warnings(cfg, requested ? NULL : &p->cfg.warnings);
+	cfg->catalog.reloads = p->cfg.catalog.reloads + requested;
+	config_clear(&p->cfg);
+	p->cfg = *cfg;
+	standby_configure(p);
+	founding_configure(p);
+	log_set_level(monitor_level(p));
+	suite_watch_expiry(p);
+	self_check_configuration(p);
+	admins_admit(&p->cfg);
+	kids_send_conf(p);
+	/* gossipd reads its keys and tags only at its start. */
+	if (steps)
+		kid_renew(p, PROC_GOSSIPD);
+	kids_start(p);
+}
+
+static void
+note_files_read(struct parent *p)
+{
+	next_start_loaded(p, NULL);
+	auto_reload_update(p->auto_reload);
+}
+
+int
+suite_refresh(struct parent *p)
+{
+	struct config	cfg;
+	char		err[4096];
+
+	if (p->phase != SUITE_RUNNING)
+		return -1;
+	if (config_refresh(&p->cfg, &cfg, err, sizeof(err)) != CONFIG_RUN) {
+		log_errorx("cannot apply the new certificates or addresses: "
+		    "%.*s", (int)strcspn(err, "\n"), err);
+		return -1;
+	}
+	adopt(p, &cfg, false);
+	log_info("sent the current certificates and addresses to all daemons");
+	return 0;
+}
+
+int
+suite_refresh_for_move(struct parent *p)
+{
+	struct config	cfg;
+	char		err[4096];
+
+	if (!config_can_reread(&p->cfg))
+		return suite_refresh(p);
+	if (config_reload(&p->cfg, &cfg, err, sizeof(err)) != CONFIG_RUN) {
+		log_warnx("moving with the previous configuration, because its "
+		    "files do not load: %.*s", (int)strcspn(err, "\n"), err);
+		return suite_refresh(p);
+	}
+	adopt(p, &cfg, false);
+	note_files_read(p);
+	return 0;
+}
+
 int
 suite_reload(struct parent *p, char *err, size_t errlen)
 {
 	struct config		cfg;
-	bool			steps;
 
 	if (p->phase != SUITE_RUNNING) {
 		(void)snprintf(err, errlen,
@@ -115,23 +189,9 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 		    "READY=1\nSTATUS=reload failed, see the log");
 		return -1;
 	}
-	steps = cfg.order != p->cfg.order;
-	config_clear(&p->cfg);
-	p->cfg = cfg;
-	standby_configure(p);
-	founding_configure(p);
-	log_set_level(monitor_level(p));
-	suite_log_warnings(&p->cfg);
-	suite_watch_expiry(p);
-	self_check_configuration(p);
-	auto_reload_update(p->auto_reload);
-	admins_admit(&p->cfg);
-	kids_send_conf(p);
-	/* The one that reads its keys and tags at its start alone. */
-	if (steps)
-		kid_renew(p, PROC_GOSSIPD);
+	adopt(p, &cfg, true);
+	note_files_read(p);
 	sink_history(p);
-	kids_start(p);
 	discod_tell_reloaded(p, NULL);
 	log_info("reload: sent the new configuration to all daemons");
 	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");
@@ -196,5 +256,6 @@ on_files_changed(void *arg)
 void
 reload_init(struct parent *p)
 {
+	next_start_loaded(p, NULL);
 	p->auto_reload = auto_reload_new(p->ev, &p->cfg, on_files_changed, p);
 }

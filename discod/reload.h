@@ -1,12 +1,16 @@
 /*
- * Reloading the configuration of a running agent.
+ * New configurations for a running agent.
+ *
+ * A reload is what the operator requests.  It reads the files, and ends the
+ * changes that the API has made against them.  Every event that the agent causes
+ * itself is a refresh, which does neither.
  */
 #ifndef DISCOD_RELOAD_H
 #define DISCOD_RELOAD_H
 
 #include "discod/parent.h"
 
-/* Starts to poll the files if auto_reload_config is set. */
+/* Notes the state of the files, and polls them if auto_reload_config is set. */
 void reload_init(struct parent *);
 
 /*
@@ -15,6 +19,11 @@ void reload_init(struct parent *);
  * results are logged.  Success invalidates all pointers into the old one.
  */
 int suite_reload(struct parent *, char *err, size_t errlen);
+
+/* Returns 0, or -1 after a log line; see config_refresh() and suite_reload(). */
+int suite_refresh(struct parent *);
+/* A hook may write the new address into a file, so a move tries those first. */
+int suite_refresh_for_move(struct parent *);
 
 /*
  * Reloads and responds to the call.  During startup it defers both until

@@ -3,7 +3,7 @@
  *
  * The work (provision/) waits for servers, so it runs in a forked worker, one
  * at a time.  The worker writes files to the data directory; when it exits with
- * status 0, discod reloads the configuration to use them.
+ * status 0, discod refreshes the configuration to use them.
  */
 #include <sys/wait.h>
 
@@ -15,10 +15,12 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/pki/secure_phase.h"
+#include "discod/children.h"
 #include "discod/config/config_int.h"
 #include "discod/programs.h"
 #include "discod/provision/auto_config.h"
 #include "discod/provision/secure.h"
+#include "discod/reload.h"
 #include "discod/renew.h"
 
 #define DAY_MS		(24 * 3600 * 1000)	/* between warnings of ends */
@@ -29,6 +31,7 @@
 /* A host that slept finds out by its clock, and timers have not moved. */
 #define LOOK_MS		300000
 #define CLOCK_POLL_MS	15000
+#define LAPSED_POLL_MS	1000	/* while a certificate is outside its dates */
 #define CLOCK_STEP_S	60	/* A larger change means that it was set. */
 #define GRACE_MS	2000	/* for the worker when discod stops */
 #define GRACE_POLL_MS	10
@@ -45,8 +48,10 @@ errand_aside(struct parent *p)
 {
 	pid_t	 pid = fork();
 
-	if (pid == 0)
+	if (pid == 0) {
+		kids_close_carryover(p);
 		return true;
+	}
 	p->renewing = pid == -1 ? 0 : pid;
 	return false;
 }
@@ -80,7 +85,7 @@ secure_renew(struct parent *p)
 	if (!p->cfg.secured ||
 	    !secure_cert_is_old(&pv, ev_wall_ns() / NS_PER_S))
 		return;
-	/* The reload after a successful renewal cancels this retry. */
+	/* The refresh after a successful renewal cancels this retry. */
 	ev_timer_set(p->expiry, RENEW_AGAIN_MS);
 	if (p->renewing == 0 && errand_aside(p))
 		_exit(secure_renew_cert(&pv, &as_ever));
@@ -98,7 +103,7 @@ secure_take_roots(struct parent *p, const struct errand *with)
 		_exit(secure_renew_cert(&pv, with));
 }
 
-/* Only a start reads the list, so the worker never asks for a reload. */
+/* Only a start reads the list, so the worker never asks for a refresh. */
 void
 secure_store_servers(struct parent *p)
 {
@@ -266,13 +271,35 @@ clock_base_s(void)
 	return (ev_wall_ns() - (int64_t)ev_hrtime()) / NS_PER_S;
 }
 
+/* Files that did not work together are tried again only after a change. */
+static void
+take_replacement(struct parent *p)
+{
+	uint64_t stamp;
+
+	if (p->phase != SUITE_RUNNING || !config_has_replacement(&p->cfg) ||
+	    (stamp = config_stamp(&p->cfg)) == p->replacement_stamp)
+		return;
+	p->replacement_stamp = stamp;
+	log_info("the file of an expired certificate has been replaced");
+	(void)suite_refresh(p);
+}
+
+static void
+schedule_clock_poll(struct parent *p)
+{
+	ev_timer_set(p->clock_poll, config_has_lapsed(&p->cfg) ?
+	    LAPSED_POLL_MS : CLOCK_POLL_MS);
+}
+
 /* Timers do not notice that the clock is set, but certificates expire by it. */
 static void
 on_clock_poll(void *arg)
 {
 	struct parent *p = arg;
 
-	ev_timer_set(p->clock_poll, CLOCK_POLL_MS);
+	take_replacement(p);
+	schedule_clock_poll(p);
 	if (is_busy(p) ||
 	    llabs(clock_base_s() - p->clock_base_s) < CLOCK_STEP_S)
 		return;
@@ -289,8 +316,8 @@ suite_watch_expiry(struct parent *p)
 		p->expiry = ev_timer_new(p->ev, on_expiry_timer, p);
 		p->clock_poll = ev_timer_new(p->ev, on_clock_poll, p);
 		p->clock_base_s = clock_base_s();
-		ev_timer_set(p->clock_poll, CLOCK_POLL_MS);
 	}
+	schedule_clock_poll(p);
 	/* What has expired is among the warnings of the configuration. */
 	log_expiring(p, false);
 	ev_timer_set(p->expiry, DAY_MS);

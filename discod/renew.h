@@ -12,7 +12,8 @@
 
 /*
  * Warns about certificates that expire soon, now and then daily, and schedules
- * their renewal.  Call it at startup and after each reload.
+ * their renewal.  It also watches the files of expired ones.  Call it at startup
+ * and for each new configuration.
  */
 void suite_watch_expiry(struct parent *);
 
@@ -29,7 +30,7 @@ void secure_take_roots(struct parent *, const struct errand *);
 void secure_store_servers(struct parent *);
 
 /*
- * Runs a function in the worker, and does not reload afterwards.  The caller
+ * Runs a function in the worker, and does not refresh afterwards.  The caller
  * must try again if the worker was busy.
  */
 void secure_run_in_worker(struct parent *, void (*)(void *), void *arg);
@@ -54,7 +55,7 @@ const char *secure_refusal(struct parent *);
 
 /*
  * Handles the worker's wait status.  Returns true if the worker wrote new
- * files, and the caller must then reload the configuration.
+ * files, and the caller must then refresh the configuration.
  */
 bool secure_renewed(struct parent *, int status);
 

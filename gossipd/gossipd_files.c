@@ -1,7 +1,8 @@
 /*
  * What gossipd keeps on disk for each pool: the snapshot of members and the
  * keyring, in Consul's formats and under its names, "local" for the LAN pool
- * and "remote" for the WAN pool.
+ * and "remote" for the WAN pool.  Without a keyring file, changed keys are in the
+ * carry-over file instead.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
+#include "common/privsep/carryover.h"
 #include "common/privsep/condition.h"
 #include "gossipd/gossipd.h"
 
@@ -33,17 +35,23 @@ file_name(const struct pool *p, enum file file)
 	return names[p->wan][file];
 }
 
+static bool
+has_file(const struct pool *p, enum file file)
+{
+	return child_dir(p->g->child) != NULL &&
+	    (file != FILE_KEYRING || !p->g->conf.disable_keyring_file);
+}
+
 /* NULL: there is no data directory, and nothing is kept. */
 static char *
 path_of(const struct pool *p, enum file file)
 {
-	const char	*dir = child_dir(p->g->child);
 	char		*path;
 
-	if (dir == NULL ||
-	    (file == FILE_KEYRING && p->g->conf.disable_keyring_file))
+	if (!has_file(p, file))
 		return NULL;
-	(void)xasprintf(&path, "%s/%s", dir, file_name(p, file));
+	(void)xasprintf(&path, "%s/%s", child_dir(p->g->child),
+	    file_name(p, file));
 	return path;
 }
 
@@ -138,8 +146,7 @@ write_keyring(struct pool *p, const struct keyring *ring, writer_done_fn *done)
 	wb_init(&w, 0);
 	write_keys(ring, &w);
 	change(p, FILE_KEYRING, WRITER_REPLACE, &w, done);
-	explicit_bzero(w.p, w.len);
-	wb_free(&w);
+	wb_wipe(&w);
 }
 
 static void
@@ -151,12 +158,61 @@ on_keys_saved(void *arg, int error)
 	p->keys_saved(p, error == 0 ? NULL : writer_strerror(error));
 }
 
+/*
+ * Reads the carry-over file, which has a text for each pool, ended by a NUL.
+ * They are empty until the keys change.  The caller wipes the buffer.
+ */
+static void
+read_carried(const struct pool *p, struct wbuf *w, const char *texts[2])
+{
+	wb_init(w, 0);
+	carryover_read(child_carryover(p->g->child), w);
+	wb_u16(w, 0);
+	texts[0] = (const char *)w->p;
+	texts[1] = texts[0] + strlen(texts[0]) + 1;
+}
+
+static void
+carry_keys(const struct pool *p, const struct keyring *ring)
+{
+	struct wbuf	 old, w;
+	const char	*texts[2];
+
+	read_carried(p, &old, texts);
+	wb_init(&w, 0);
+	for (size_t wan = 0; wan < NELEM(texts); wan++) {
+		if (wan == p->wan)
+			write_keys(ring, &w);
+		else
+			wb_str(&w, texts[wan]);
+		wb_u8(&w, 0);
+	}
+	carryover_replace(child_carryover(p->g->child), &w);
+	wb_wipe(&w);
+	wb_wipe(&old);
+}
+
+/* Returns true if an earlier gossipd has left the pool's keys. */
+static bool
+take_carried(struct pool *p)
+{
+	struct wbuf	 w;
+	const char	*texts[2];
+
+	read_carried(p, &w, texts);
+	(void)read_keys(p->ring, texts[p->wan], strlen(texts[p->wan]));
+	wb_wipe(&w);
+	return keyring_count(p->ring) > 0;
+}
+
 void
 files_save_keys(struct pool *p, const struct keyring *ring,
     void (*done)(void *, const char *))
 {
 	p->keyring_new = false;
 	p->keys_saved = done;
+	if (!has_file(p, FILE_KEYRING))
+		carry_keys(p, ring);
 	write_keyring(p, ring, on_keys_saved);
 }
 
@@ -247,6 +303,8 @@ files_keyring(struct pool *p)
 	int	 rc;
 
 	p->ring = keyring_new();
+	if (path == NULL && take_carried(p))
+		return 0;
 	errno = ENOENT;
 	if (path != NULL)
 		text = text_read(path, KEYRING_SIZE_MAX, &n, NULL);

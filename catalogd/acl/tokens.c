@@ -157,6 +157,8 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 	t->persist = c->persist;
 	read_kept(t, &k);
 	for (i = 0; i < OWN_TOKENS; i++) {
+		if (t->token[i].by_api)
+			continue;
 		kept = str_or(*kept_member(&k, i), "");
 		conf = configured(c, i);
 		t->token[i].by_api = *kept != '\0';
@@ -170,6 +172,20 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 	}
 	schema_clear(&kept_tokens_schema, &k);
 	return others;
+}
+
+void
+tokens_forget_api(struct tokens *t)
+{
+	for (size_t i = 0; i < OWN_TOKENS; i++)
+		t->token[i].by_api = false;
+}
+
+const char *
+tokens_from_api(const struct tokens *t, enum own_token which)
+{
+	return t->token[which].by_api ? str_or(t->token[which].secret, "") :
+	    NULL;
 }
 
 const char *

@@ -30,10 +30,14 @@ struct tokens;
 struct tokens *tokens_new(const char *dir);
 void tokens_free(struct tokens *);
 /*
- * After a start and each reload.  What the API set and is kept stays.  Is another
- * one in force for what the agent asks the servers?
+ * Takes the tokens that the API has not set from TOKENS_FILE, or else from the
+ * configuration.  Returns true if the agent's or the default token has changed.
  */
 bool tokens_configure(struct tokens *, const struct conf_acl *);
+/* For a reload: lets the next tokens_configure() replace the API's tokens too. */
+void tokens_forget_api(struct tokens *);
+/* Returns the secret if the API has set the token, or else NULL. */
+const char *tokens_from_api(const struct tokens *, enum own_token);
 /* "" is unset.  Valid until the next change. */
 const char *tokens_get(const struct tokens *, enum own_token);
 /* Returns true if the API has set the token, and a restart would lose it. */

@@ -15,12 +15,14 @@
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/overrides.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/agent/remove.h"
 #include "catalogd/agent/restore.h"
 #include "catalogd/agent/touch.h"
 #include "catalogd/agent/validate.h"
+#include "common/model/sidecar_def.h"
 #include "common/response/consul_version.h"
 
 /* ---- services ---- */
@@ -169,6 +171,40 @@ drop_container_checks(struct agent *a, const struct local_service *s)
 			agent_check_drop(a, c);
 }
 
+/* Takes what n holds.  A file does not add a check that is overridden. */
+static void
+register_check(struct agent *a, struct new_check *n, uint64_t now)
+{
+	if (n->source == AGENT_FILE &&
+	    overrides_find(a, ID_OF_CHECK, n->chk.check_id) != NULL) {
+		new_check_clear(n);
+		return;
+	}
+	if (a->files_pass != FILES_REFRESH ||
+	    agent_check_find(a, n->chk.check_id) == NULL)
+		namesakes_displace_checks(a, &n->chk);
+	lost_check_registered(a, agent_check_add(a, n, now));
+}
+
+/* Gives a service the checks of a definition. */
+static void
+add_checks(struct agent *a, const struct node_service *svc,
+    const struct service_def *d, enum agent_source source, uint64_t now)
+{
+	const struct check_def	**defs;
+	const size_t		  ndefs = service_def_checks(d, &defs);
+	struct new_check	  n;
+
+	for (size_t i = 0; i < ndefs; i++) {
+		n = (struct new_check){ .source = source,
+		    .token = token_for(a, d->token, source) };
+		schema_copy(&check_def_schema, &n.def, defs[i]);
+		service_check_resolve(svc, defs[i], i, ndefs, &n.chk);
+		register_check(a, &n, now);
+	}
+	free(defs);
+}
+
 enum {
 	ADD_REPLACE = 1,	/* removes the service's other checks */
 	ADD_SIDECAR = 2		/* it comes from a sidecar_service */
@@ -184,21 +220,26 @@ service_def_add(struct agent *a, const struct service_def *d,
 	struct node_service	  svc;
 	struct local_service	 *s;
 	struct local_check	 *c;
-	struct new_check	  n;
-	size_t			  i, ndefs;
+	size_t			  ndefs;
 	uint64_t		  gen;
 
-	ndefs = service_def_checks(d, &defs);
 	service_def_resolve(d, &svc);
 	svc.sidecar = (flags & ADD_SIDECAR) != 0;
 	if (a->staging) {
+		ndefs = service_def_checks(d, &defs);
 		stage_service(a, &svc, token, defs, ndefs, replace);
 		schema_clear(&node_service_schema, &svc);
 		free(defs);
 		return;
 	}
-	namesakes_displace_services(a, &svc);
 	s = agent_service_any(a, svc.id);
+	if (a->files_pass != FILES_REFRESH || s == NULL || s->deleted)
+		namesakes_displace_services(a, &svc);
+	else if (svc.enable_tag_override && s->svc.enable_tag_override) {
+		/* The catalog may have changed these, which a refresh keeps. */
+		strs_clear(&svc.tags);
+		strs_copy(&svc.tags, &s->svc.tags);
+	}
 	/* A container's checks must not pass to another owner of the ID. */
 	if (s != NULL && s->source == AGENT_CONTAINER && source != s->source)
 		drop_container_checks(a, s);
@@ -207,15 +248,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			c->seen = false;
-	for (i = 0; i < ndefs; i++) {
-		memset(&n, 0, sizeof(n));
-		schema_copy(&check_def_schema, &n.def, defs[i]);
-		service_check_resolve(&s->svc, defs[i], i, ndefs, &n.chk);
-		n.token = token;
-		n.source = source;
-		namesakes_displace_checks(a, &n.chk);
-		lost_check_registered(a, agent_check_add(a, &n, now));
-	}
+	add_checks(a, &s->svc, d, source, now);
 	lost_service_registered(a, s);
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
@@ -226,7 +259,6 @@ service_def_add(struct agent *a, const struct service_def *d,
 	/* agent_containers_set() does this after the containers' own checks. */
 	if (source != AGENT_CONTAINER)
 		settle_parked(a, s, replace, now);
-	free(defs);
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
 }
@@ -253,25 +285,64 @@ agent_add_container_check(struct agent *a, struct health_check *chk,
 /* ---- files ---- */
 
 void
-agent_files_begin(struct agent *a)
+agent_files_begin(struct agent *a, enum files_pass pass)
 {
 	struct local_service	*s;
 	struct local_check	*c;
 
+	a->files_pass = pass;
+	if (pass == FILES_RELOAD)
+		overrides_clear(a);
 	RB_FOREACH(s, local_services, &a->services)
 		s->seen = s->source != AGENT_FILE;
 	RB_FOREACH(c, local_checks, &a->checks)
 		c->seen = c->source != AGENT_FILE;
 }
 
+static bool
+is_overridden(struct agent *a, const struct service_def *d)
+{
+	return overrides_find(a, ID_OF_SERVICE,
+	    str_empty(d->id) ? d->name : d->id) != NULL;
+}
+
 int
 agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
     struct agent_error *err)
 {
+	if (is_overridden(a, d))
+		return 0;
 	if (agent_validate_service(a, d, NULL, now, err) == -1)
 		return -1;
 	service_def_add(a, d, AGENT_FILE, 0, now);
 	return 0;
+}
+
+/* A service that the API has replaced keeps the checks of its file. */
+static void
+keep_checks(struct agent *a, const struct service_def *d, uint64_t now)
+{
+	struct node_service	 svc;
+
+	service_def_resolve(d, &svc);
+	if (agent_service_find(a, svc.id) != NULL)
+		add_checks(a, &svc, d, AGENT_FILE, now);
+	schema_clear(&node_service_schema, &svc);
+}
+
+/* Returns true if the API has removed the sidecar, or else its service. */
+static bool
+is_sidecar_removed(struct agent *a, const struct service_def *d)
+{
+	const char	*service = str_empty(d->id) ? d->name : d->id;
+	char		*id = sidecar_id(service);
+	const bool	 removed = agent_service_find(a, id) == NULL &&
+			    (overrides_find(a, ID_OF_SERVICE, id) != NULL ||
+			    (is_overridden(a, d) &&
+			    agent_service_find(a, service) == NULL));
+
+	free(id);
+	return removed;
 }
 
 int
@@ -282,10 +353,18 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
 	struct local_service	*s;
 	int			 rc;
 
+	if (is_overridden(a, d))
+		keep_checks(a, d, now);
+	if (is_sidecar_removed(a, d))
+		return 0;
 	if ((rc = agent_sidecar_def(a, d, AGENT_FILE, &sidecar, err)) != 1)
 		return rc;
 	s = agent_service_find(a, sidecar.id);
-	if (s != NULL && s->source == AGENT_FILE && s->seen && !s->svc.sidecar)
+	if (is_overridden(a, &sidecar)) {
+		keep_checks(a, &sidecar, now);
+		rc = 0;
+	} else if (s != NULL && s->source == AGENT_FILE && s->seen &&
+	    !s->svc.sidecar)
 		rc = def_error(err, CALL_INVALID, "a file defines another "
 		    "service with the ID %s; remove one of them", sidecar.id);
 	else if ((rc = agent_validate_service(a, &sidecar, NULL, now,
@@ -344,9 +423,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 		    AGENT_NEVER);
 		return 0;
 	}
-	namesakes_displace_checks(a, &n.chk);
 	a->registrar = acl;
-	lost_check_registered(a, agent_check_add(a, &n, now));
+	register_check(a, &n, now);
 	a->registrar = NULL;
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
@@ -357,6 +435,10 @@ int
 agent_file_check(struct agent *a, const struct check_def *d, uint64_t now,
     struct agent_error *err)
 {
+	/* Its service may be gone too, which would be an error. */
+	if (overrides_find(a, ID_OF_CHECK,
+	    str_empty(d->id) ? d->name : d->id) != NULL)
+		return 0;
 	return check_def_add(a, d, NULL, now, err);
 }
 

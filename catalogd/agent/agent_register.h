@@ -6,13 +6,18 @@
 
 #include "catalogd/agent/agent.h"
 
-/* Begins a reload.  agent_drop_unseen() ends it, and drops the old items. */
-void agent_files_begin(struct agent *);
+/*
+ * Begins a pass over the files.  agent_drop_unseen() ends it, and drops the old
+ * items.  A reload ends all overrides (overrides.h).  A refresh keeps them, and
+ * the tags that the catalog has overridden.
+ */
+void agent_files_begin(struct agent *, enum files_pass);
 int agent_file_service(struct agent *, const struct service_def *,
     uint64_t now, struct agent_error *err);
 /*
- * Registers the definition's sidecar_service, if it has one.  Call it after all
- * services have been added, so that the sidecar takes none of their ports.
+ * Registers the definition's sidecar_service, if it has one, and its checks if
+ * the API has replaced it.  Call it after all services have been added, so that
+ * the sidecar takes none of their ports.
  */
 int agent_file_sidecar(struct agent *, const struct service_def *,
     uint64_t now, struct agent_error *err);

@@ -14,6 +14,7 @@
 
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/agent_sidecar.h"
+#include "catalogd/agent/overrides.h"
 #include "common/base/duration.h"
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"
@@ -80,6 +81,21 @@ mark_services(struct agent *a, bool *used, bool from_api)
 			mark_ports(a, used, s->svc.port, &s->svc.ports);
 }
 
+/*
+ * Returns the port that a file's sidecar had before the API replaced it, or 0.
+ * The file's checks still use that port.
+ */
+static int64_t
+overridden_port(struct agent *a, const char *id)
+{
+	if (overrides_find(a, ID_OF_SERVICE, id) == NULL)
+		return 0;
+	for (size_t i = 0; i < a->file_ports.n; i++)
+		if (strcmp(a->file_ports.item[i].key, id) == 0)
+			return a->file_ports.item[i].val;
+	return 0;
+}
+
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const struct service_def *sidecar,
@@ -91,6 +107,8 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	bool			*of_files, *used;
 	int64_t			 port = 0;
 
+	if (source == AGENT_FILE && (port = overridden_port(a, id)) != 0)
+		return port;
 	/* A token's choice of a port must not get the privilege of a file. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
 	    in_range(a, s->svc.port) && (s->source != AGENT_REMOTE ||
@@ -131,14 +149,19 @@ agent_record_ports(struct agent *a)
 	struct intmap		 ports = { 0 };
 	struct local_service	*s;
 	struct int_pair		*pair;
+	int64_t			 port;
 	bool			 changed;
 
 	RB_FOREACH(s, local_services, &a->services) {
-		if (s->deleted || !s->svc.sidecar || s->source != AGENT_FILE)
+		if (s->deleted)
+			continue;
+		if (s->svc.sidecar && s->source == AGENT_FILE)
+			port = s->svc.port;
+		else if ((port = overridden_port(a, s->svc.id)) == 0)
 			continue;
 		pair = VEC_ADD(&ports);
 		pair->key = xstrdup(s->svc.id);
-		pair->val = s->svc.port;
+		pair->val = port;
 	}
 	changed = ports.n != a->file_ports.n;
 	for (size_t i = 0; i < ports.n && !changed; i++)

@@ -11,6 +11,7 @@
 #include "catalogd/agent/check_state.h"
 #include "catalogd/agent/container_wait.h"
 #include "catalogd/agent/defaults.h"
+#include "catalogd/agent/overrides.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/agent/remove.h"
 #include "catalogd/agent/reserved_ids.h"
@@ -20,6 +21,8 @@
 void
 agent_check_drop(struct agent *a, struct local_check *c)
 {
+	if (c->source == AGENT_FILE)
+		overrides_add(a, ID_OF_CHECK, c->chk.check_id, NULL);
 	agent_probe_stop(a, c, false);
 	if (c->source == AGENT_REMOTE)
 		a->ops.drop_check(c->chk.check_id, a->ops.arg);
@@ -41,6 +44,8 @@ agent_service_drop(struct agent *a, struct local_service *s)
 	struct local_service	*sidecar = agent_sidecar_of(a, s->svc.id);
 	struct local_check	*c;
 
+	if (s->source == AGENT_FILE)
+		overrides_add(a, ID_OF_SERVICE, s->svc.id, NULL);
 	if (sidecar != NULL)
 		agent_service_drop(a, sidecar);
 	/* Delete its file first, so a crash cannot leave it without checks. */
@@ -70,6 +75,7 @@ agent_drop_unseen(struct agent *a, uint64_t now)
 	RB_FOREACH(c, local_checks, &a->checks)
 		if (!c->seen && !c->deleted)
 			agent_check_drop(a, c);
+	a->files_pass = FILES_IDLE;
 	alias_update_stale(a, now);
 }
 

@@ -10,7 +10,7 @@
 /* Marks the item as deleted, until the servers have removed it too. */
 void agent_check_drop(struct agent *, struct local_check *);
 void agent_service_drop(struct agent *, struct local_service *);
-/* Drops the services and checks whose `seen` is not set. */
+/* Ends a pass over the files, and drops the items whose `seen` is not set. */
 void agent_drop_unseen(struct agent *, uint64_t now);
 void agent_service_forget(struct agent *, struct local_service *);
 void agent_check_forget(struct agent *, struct local_check *);

@@ -106,6 +106,14 @@ wb_free(struct wbuf *w)
 }
 
 void
+wb_wipe(struct wbuf *w)
+{
+	if (w->p != NULL)
+		explicit_bzero(w->p, w->len);
+	wb_free(w);
+}
+
+void
 wb_reset(struct wbuf *w)
 {
 	w->len = 0;

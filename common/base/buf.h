@@ -49,6 +49,7 @@ void wb_init(struct wbuf *, size_t max);
  */
 void wb_init_in(struct wbuf *, void *memory, size_t n);
 void wb_free(struct wbuf *);
+void wb_wipe(struct wbuf *);		/* overwrites secrets, then frees */
 void wb_reset(struct wbuf *);		/* empty, memory kept */
 void wb_u8(struct wbuf *, uint8_t);
 void wb_u16(struct wbuf *, uint16_t);	/* big-endian */

@@ -66,6 +66,7 @@ struct child {
 	struct link		 links[PROC_MAX];	/* to their first */
 	unsigned		 peer_worker;
 	struct msg_setup	 setup;
+	int			 carryover;	/* or -1 */
 	enum phase		 phase;
 	bool			 refused;	/* said so: never READY */
 	bool			 landlock;	/* Landlock confines it. */
@@ -133,6 +134,12 @@ const struct msg_setup *
 child_setup(struct child *c)
 {
 	return &c->setup;
+}
+
+int
+child_carryover(struct child *c)
+{
+	return c->carryover;
 }
 
 void
@@ -577,6 +584,9 @@ on_parent(struct ipc *l, const struct imsg *m, void *arg)
 		c->monitored = m->body[0];
 		use_level(c);
 		break;
+	case IMSG_CARRYOVER:
+		c->carryover = m->fd;
+		break;
 	case IMSG_SOCKET:
 		on_socket(c, m);
 		break;
@@ -671,6 +681,7 @@ child_main(int argc, char **argv, const struct child_ops *ops, void *arg)
 	c = xcalloc(1, sizeof(*c));
 	c->ops = ops;
 	c->arg = arg;
+	c->carryover = -1;
 	if (!ops->unconfined)
 		sandbox_no_ring();
 	c->ev = ev_new();

@@ -83,6 +83,8 @@ const char *child_dir(struct child *);
  */
 struct writer *child_writer(struct child *);
 const struct msg_setup *child_setup(struct child *);
+/* Returns the descriptor for carryover.h, which the child owns, or -1. */
+int child_carryover(struct child *);
 void child_left(struct child *);
 /* Tells discod that the suite must stop, with the reason (REFUSE). */
 void child_refuse(struct child *, const char *fmt, ...)

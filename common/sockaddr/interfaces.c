@@ -120,6 +120,18 @@ ifaces_read(struct iface_vec *v)
 }
 
 void
+ifaces_copy(struct iface_vec *to, const struct iface_vec *from)
+{
+	for (size_t i = 0; i < from->n; i++) {
+		struct iface *f = VEC_ADD(to);
+
+		*f = from->item[i];
+		f->name = xstrdup(f->name);
+		f->ip = xstrdup(f->ip);
+	}
+}
+
+void
 ifaces_clear(struct iface_vec *v)
 {
 	size_t i;

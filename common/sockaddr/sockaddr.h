@@ -27,6 +27,7 @@ struct iface_vec { struct iface *item; size_t n; bool set; };
 
 /* Reads the addresses of this host into an empty list. */
 void ifaces_read(struct iface_vec *);
+void ifaces_copy(struct iface_vec *empty, const struct iface_vec *);
 void ifaces_clear(struct iface_vec *);
 
 /*

@@ -263,5 +263,7 @@ ca_settings_build(const struct values *v, const struct config_env *env,
 	ca->provider = xstrdup(provider_of(v));
 	ca->config = build_map(v, vault);
 	vault_host_set_variables(ca, env->variables);
+	if (env->reuse & REUSE_FILES)
+		strmap_copy(&ca->files, &env->running->catalog.ca.files);
 	check_vault(v, vault, env->cwd, c);
 }

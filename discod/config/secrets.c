@@ -18,6 +18,7 @@
 
 #define SECRET_BYTES_MAX	65536	/* enough for a private key or a JWT */
 #define BLANK			" \t\r\n"
+#define FROM_CREDENTIAL		"$CREDENTIALS_DIRECTORY"
 #define PEM_BEGIN		"-----BEGIN "
 
 /* Returns a copy without carriage returns and surrounding white space. */
@@ -128,8 +129,27 @@ secrets_load(struct values *vs, struct problems *p)
 		    (path = secret_credential(config_keys[i].path)) == NULL)
 			continue;
 		v->set = true;
-		str_set(&v->where, "$CREDENTIALS_DIRECTORY");
+		str_set(&v->where, FROM_CREDENTIAL);
 		load_key(v, i, path, p);
+		free(path);
+	}
+}
+
+void
+secrets_reread(struct values *vs)
+{
+	const char	*why;
+	char		*path, *secret;
+
+	for (size_t i = 0; i < KEY_MAX; i++) {
+		struct value *v = &vs->v[i];
+
+		path = str_equal(v->where, FROM_CREDENTIAL) ?
+		    secret_credential(config_keys[i].path) : xstrdup(v->file);
+		if (path != NULL && (secret = read_key(path, &why)) != NULL) {
+			free(v->str);
+			v->str = secret;
+		}
 		free(path);
 	}
 }

@@ -72,7 +72,7 @@ load_file(struct agent *a, const char *json)
 	int			rc;
 
 	from_json(&service_def_schema, json, &d);
-	agent_files_begin(a);
+	agent_files_begin(a, FILES_RELOAD);
 	rc = agent_file_service(a, &d, 0, &failure);
 	agent_drop_unseen(a, 0);
 	schema_clear(&service_def_schema, &d);

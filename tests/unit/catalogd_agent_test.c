@@ -580,7 +580,7 @@ START_TEST(reload_drops_what_left_the_files_and_nothing_else)
 	s = agent_service_find(a, "one");
 	agent_service_synced(a, s, true);
 	effects_clear(&e);
-	agent_files_begin(a);
+	agent_files_begin(a, FILES_RELOAD);
 	file_service(a, "{\"name\":\"one\",\"check\":{\"tcp\":\"a:1\","
 	    "\"interval\":\"1s\"}}");
 	agent_drop_unseen(a, 2);
@@ -604,7 +604,7 @@ START_TEST(reload_with_another_definition_keeps_the_state)
 	    "\"interval\":\"1s\"}}");
 	result(a, "service:one", "passing", "", 1);
 	effects_clear(&e);
-	agent_files_begin(a);
+	agent_files_begin(a, FILES_RELOAD);
 	file_service(a, "{\"name\":\"one\",\"check\":{\"tcp\":\"a:1\","
 	    "\"interval\":\"2s\"}}");
 	agent_drop_unseen(a, 2);

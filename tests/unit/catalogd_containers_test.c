@@ -61,7 +61,7 @@ START_TEST(a_service_lasts_as_long_as_its_container)
 	status_is(a, HEALTH, "passing");
 	expect(&e, "");
 	gen = a->gen;
-	agent_files_begin(a);
+	agent_files_begin(a, FILES_RELOAD);
 	agent_drop_unseen(a, 0);
 	report(a, WEB);
 	ck_assert_uint_eq(a->gen, gen);

@@ -118,7 +118,10 @@ START_TEST(nothing_is_kept_unless_it_is_asked_for)
 	set(t, TOKEN_AGENT, "api");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "api");
 	ck_assert_int_eq(stat(path, &st), -1);
+	ck_assert(!tokens_configure(t, &c));
+	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "api");
 	/* A reload goes by the files, and tells whether that is another. */
+	tokens_forget_api(t);
 	ck_assert(tokens_configure(t, &c));
 	ck_assert(!tokens_configure(t, &c));
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "of a file");

@@ -33,6 +33,8 @@ struct agent_api_ops {
 	int	(*commit)(void *arg);
 	/* Follows each write.  If !applied, the files must be put back. */
 	void	(*end_commit)(bool applied, void *arg);
+	/* Optional.  The API has set one of the agent's tokens. */
+	void	(*token_set)(void *arg);
 	/* This agent has another token: servers may take what they refused. */
 	void	(*new_token)(void *arg);
 	/* More for Agent.Stats. */

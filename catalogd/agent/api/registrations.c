@@ -764,6 +764,8 @@ set_token(struct api_request *r)
 		agent_replace_files_token(a, q->token);
 	tokens_set(a->tokens, (enum own_token)which, q->token);
 	log_info("acl: the agent's \"%s\" token was set through the API", name);
+	if (r->api->ops.token_set != NULL)
+		r->api->ops.token_set(r->api->ops.arg);
 	if (which != TOKEN_AGENT_MASTER && which != TOKEN_REPLICATION)
 		r->api->ops.new_token(r->api->ops.arg);
 	return 0;
