@@ -442,8 +442,8 @@ add_check(struct check_service_node *n, const char *id, const char *name)
 
 /*
  * Gives an instance the health that its agent tells, or DNS has.  Of its checks
- * only the worst is known, so one stands for all.  That hides maintenance, so the
- * check's notes show whether the instance can be a last resort.
+ * only the worst is known, so one stands for all.  That hides maintenance, so
+ * the check's notes show whether the instance can be a last resort.
  */
 static void
 set_health(struct check_service_node *n, const struct view_entry *e,

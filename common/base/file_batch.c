@@ -91,7 +91,7 @@ changes_a_file(const struct file_batch *b)
 
 /*
  * One sync covers a run of changes in the same directory.  A batch that changes
- * nothing needs it too, because an earlier batch may have ended before its sync.
+ * nothing needs it too, because an earlier one may have ended before its sync.
  */
 static int
 install_all(struct file_batch *b, bool changes)

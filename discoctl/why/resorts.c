@@ -38,9 +38,8 @@ is_plain_service(const struct json *row)
 static bool
 has_metadata(const struct json *row)
 {
-	const struct json	*meta = json_get(json_get(row, "Service"), "Meta");
-
-	return str_equal(text_of(meta, LAST_RESORT_META), "true");
+	return str_equal(text_of(json_get(json_get(row, "Service"), "Meta"),
+	    LAST_RESORT_META), "true");
 }
 
 /* Ignores case and punctuation, and allows a few wrong letters. */
@@ -59,7 +58,7 @@ resembles_key(const char *text)
 	    spelling_is_near(letters, LETTERS));
 }
 
-/* Returns the entry of a map or list that was meant as the metadata, or NULL. */
+/* Returns the map's or list's entry that resembles the metadata, or NULL. */
 static const struct json *
 find_attempt(const struct json *list)
 {
@@ -148,7 +147,7 @@ why_hint_resorts(const struct why_facts *f, struct why *w,
 		    ".");
 	else
 		why_hint(w, "Only %zu of %zu instances %s the metadata "
-		    LAST_RESORT_META ". For example, %s on %s lacks it.", marked,
-		    w->n, marked == 1 ? "has" : "have", id_of(lacking),
+		    LAST_RESORT_META ". For example, %s on %s lacks it.",
+		    marked, w->n, marked == 1 ? "has" : "have", id_of(lacking),
 		    node_of(lacking));
 }

@@ -405,7 +405,26 @@ START_TEST(the_zone_does_not_wait_for_a_view_that_is_too_large)
 }
 END_TEST
 
+START_TEST(the_zone_waits_for_a_view_that_was_lost)
+{
+	struct world	w;
+	uint64_t	before;
+
+	world_start(&w, 1);
+	before = zone_digest(w.xfr->zone);
+	ck_assert(xfr_complete(w.xfr));
+	for (int i = 0; i < 2; i++)
+		xfr_view_lost(w.xfr, VIEW_SERVICE, web);
+	ck_assert(!xfr_complete(w.xfr));
+	xfr_view(w.xfr, VIEW_SERVICE, web, w.view);
+	ck_assert(xfr_complete(w.xfr));
+	ck_assert_uint_eq(zone_digest(w.xfr->zone), before);
+	world_end(&w);
+}
+END_TEST
+
 UNIT_MAIN("dnsd_view_rows",
+    the_zone_waits_for_a_view_that_was_lost,
     the_zone_does_not_wait_for_a_view_that_is_too_large,
     changed_rows_give_the_same_view_as_the_whole_list,
     a_view_that_may_have_missed_a_change_takes_no_more,

@@ -605,10 +605,11 @@ static int
 register_service(struct api_request *r)
 {
 	struct agent_register	*q = r->body;
-	const bool		 known = agent_service_find(r->api->agent,
-				    str_or(q->service.id, q->service.name)) != NULL;
+	bool			 known;
 	int			 rc;
 
+	known = agent_service_find(r->api->agent,
+	    str_or(q->service.id, q->service.name)) != NULL;
 	keep_token(r, &q->service.token);
 	rc = agent_register_service(r->api->agent, q, r->acl, r->now, &r->err);
 	own_by_service(r, str_or(q->service.id, q->service.name));

@@ -45,8 +45,8 @@ enum sync_heard sync_heard(const struct sync *);
 void sync_server_up(struct sync *, uint64_t now);
 void sync_full(struct sync *, uint64_t now);	/* at once */
 /*
- * Requests a repair: a full run that follows the pending changes, and reads from
- * the leader.  All requests within five seconds of a repair share the next one.
+ * Requests a repair: a full run that follows the pending changes, and reads
+ * from the leader.  Requests within five seconds of one share the next.
  */
 void sync_repair(struct sync *);
 /*
