@@ -89,7 +89,7 @@ service_file_open(struct service_file *f, struct local_agent *agent,
 	if (request(agent->ctl, "GET", "/v1/agent/self", NULL, agent->what,
 	    &self) == -1)
 		return false;
-	f->node = escape(text_of(json_get(self.json, "Config"), "NodeName"));
+	f->node = xstrdup(text_of(json_get(self.json, "Config"), "NodeName"));
 	answer_free(&self);
 	return true;
 }
@@ -180,12 +180,13 @@ service_file_roll_back(struct service_file *f)
 bool
 service_file_read_catalog(const struct service_file *f, struct answer *node)
 {
-	char *path;
+	char *name = escape(f->node), *path;
 	int rc;
 
-	xasprintf(&path, "/v1/catalog/node/%s?consistent", f->node);
+	xasprintf(&path, "/v1/catalog/node/%s?consistent", name);
 	rc = request(f->agent->ctl, "GET", path, NULL, NULL, node);
 	free(path);
+	free(name);
 	return rc == 0;
 }
 

@@ -22,7 +22,7 @@ struct service_file {
 	char			*previous;	/* the file's text, or NULL */
 	struct json		*tree;		/* that text parsed, or NULL */
 	char			*mesh_path;	/* file with connect.proxyd */
-	char			*node;	/* the node's name, URL-escaped */
+	char			*node;	/* the node's name */
 	bool			 mesh_created;
 };
 
