@@ -10,12 +10,19 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/net/ev.h"
 #include "common/types/dns_name.h"
 #include "discoctl/lib/dns_query.h"
 
 #define PACKET_MAX	4096
 #define WAIT_MS		6000	/* the agent gives up on recursors before */
+
+struct query {
+	int		fd;
+	unsigned char	id[2];
+};
 
 const char *
 dns_query_address(const struct json *self)
@@ -72,47 +79,112 @@ add_edns(unsigned char *query, ssize_t len)
 	return len + (ssize_t)sizeof(opt);
 }
 
+/* Returns 0, or else the query's result.  Only 0 leaves a socket open. */
+static int
+query_send(struct query *q, const char *server, const char *name, int type,
+    bool edns)
+{
+	struct sockaddr_storage	 ss;
+	unsigned char		 packet[PACKET_MAX];
+	ssize_t			 n;
+
+	if (addr_parse(server, 53, &ss) == -1 || (n = res_mkquery(ns_o_query,
+	    name, ns_c_in, type, NULL, 0, NULL, packet, NS_PACKETSZ)) <
+	    NS_HFIXEDSZ)
+		return WHY_DNS_UNASKED;
+	if (edns)
+		n = add_edns(packet, n);
+	to_loopback(&ss);
+	memcpy(q->id, packet, sizeof(q->id));
+	q->fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (q->fd == -1)
+		return WHY_DNS_UNASKED;
+	if (connect(q->fd, (struct sockaddr *)&ss, ss.ss_family == AF_INET ?
+	    sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6)) == 0 &&
+	    send(q->fd, packet, (size_t)n, 0) == n)
+		return 0;
+	close(q->fd);
+	return WHY_DNS_SILENT;
+}
+
+/* Returns the result from the response that has arrived, if any. */
+static int
+query_receive(const struct query *q, struct strs *out)
+{
+	unsigned char	packet[PACKET_MAX];
+	ssize_t		n = recv(q->fd, packet, sizeof(packet), MSG_DONTWAIT);
+	int		code;
+
+	if (n < NS_HFIXEDSZ || memcmp(q->id, packet, sizeof(q->id)) != 0)
+		return WHY_DNS_SILENT;
+	add_addresses(packet, (int)n, out);
+	code = packet[3] & 0x0f;
+	/* No record in the answer. */
+	if (code == ns_r_noerror && packet[6] == 0 && packet[7] == 0)
+		return WHY_DNS_EMPTY;
+	return code;
+}
+
+/*
+ * Queries the servers at once, and returns the first result other than
+ * WHY_DNS_SILENT, if there is one.
+ */
+static int
+query_servers(const char *const *servers, size_t count, const char *name,
+    int type, struct strs *out)
+{
+	struct query	queries[DNS_QUERY_SERVERS_MAX];
+	struct pollfd	fds[DNS_QUERY_SERVERS_MAX];
+	uint64_t	now_ms = ev_hrtime() / NS_PER_MS;
+	const uint64_t	end_ms = now_ms + WAIT_MS;
+	size_t		sent = 0, waiting;
+	int		code = WHY_DNS_SILENT, rc;
+
+	for (size_t i = 0; i < count && i < NELEM(queries); i++) {
+		rc = query_send(&queries[sent], servers[i], name, type,
+		    out != NULL);
+		if (rc == WHY_DNS_UNASKED)
+			code = rc;
+		if (rc != 0)
+			continue;
+		fds[sent] = (struct pollfd){ queries[sent].fd, POLLIN, 0 };
+		sent++;
+	}
+	waiting = sent;
+	while (code == WHY_DNS_SILENT && waiting > 0 && now_ms < end_ms &&
+	    poll(fds, sent, (int)(end_ms - now_ms)) > 0) {
+		for (size_t i = 0; code == WHY_DNS_SILENT && i < sent; i++) {
+			if (fds[i].revents == 0)
+				continue;
+			code = query_receive(&queries[i], out);
+			fds[i].fd = -1;
+			waiting--;
+		}
+		now_ms = ev_hrtime() / NS_PER_MS;
+	}
+	for (size_t i = 0; i < sent; i++)
+		close(queries[i].fd);
+	return code;
+}
+
 int
 dns_query(const char *server, const char *name)
 {
-	return dns_query_addresses(server, name, ns_t_a, NULL);
+	return query_servers(&server, 1, name, ns_t_a, NULL);
 }
 
 int
 dns_query_addresses(const char *server, const char *name, int type,
     struct strs *out)
 {
-	struct sockaddr_storage	 ss;
-	struct pollfd		 p = { .events = POLLIN };
-	unsigned char		 packet[PACKET_MAX], id[2];
-	ssize_t			 n;
-	int			 code = WHY_DNS_SILENT;
+	return query_servers(&server, 1, name, type, out);
+}
 
-	if (addr_parse(server, 53, &ss) == -1 || (n = res_mkquery(ns_o_query,
-	    name, ns_c_in, type, NULL, 0, NULL, packet, NS_PACKETSZ)) <
-	    NS_HFIXEDSZ)
-		return WHY_DNS_UNASKED;
-	if (out != NULL)
-		n = add_edns(packet, n);
-	to_loopback(&ss);
-	memcpy(id, packet, sizeof(id));
-	p.fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (p.fd == -1)
-		return WHY_DNS_UNASKED;
-	if (connect(p.fd, (struct sockaddr *)&ss, ss.ss_family == AF_INET ?
-	    sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6)) == 0 &&
-	    send(p.fd, packet, (size_t)n, 0) == n &&
-	    poll(&p, 1, WAIT_MS) == 1 &&
-	    (n = recv(p.fd, packet, sizeof(packet), 0)) >= NS_HFIXEDSZ &&
-	    memcmp(id, packet, sizeof(id)) == 0) {
-		add_addresses(packet, (int)n, out);
-		code = packet[3] & 0x0f;
-		/* No record in the answer. */
-		if (code == ns_r_noerror && packet[6] == 0 && packet[7] == 0)
-			code = WHY_DNS_EMPTY;
-	}
-	close(p.fd);
-	return code;
+int
+dns_query_any(const struct strs *servers, const char *name)
+{
+	return query_servers((const char *const *)servers->item, servers->n,
+	    name, ns_t_a, NULL);
 }
 
 const char *

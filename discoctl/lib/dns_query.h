@@ -7,6 +7,8 @@
 #include "common/codec/json.h"
 #include "common/schema/schema.h"
 
+#define DNS_QUERY_SERVERS_MAX	3	/* The C library ignores further ones. */
+
 /* The results of a query that are not an RCODE. */
 enum { WHY_DNS_EMPTY = -3, WHY_DNS_UNASKED, WHY_DNS_SILENT };
 
@@ -20,6 +22,8 @@ int dns_query(const char *server, const char *name);
 /* The same for ns_t_a or ns_t_aaaa.  It adds the answer's addresses, if any. */
 int dns_query_addresses(const char *server, const char *name, int type,
     struct strs *);
+/* The same as dns_query(), for the first of several servers to respond. */
+int dns_query_any(const struct strs *servers, const char *name);
 /* Returns the DNS_RESULT_* for what that has returned, or NULL. */
 const char *dns_query_result(int code);
 

@@ -16,7 +16,6 @@
 #include "discoctl/lib/host_check.h"
 
 #define TEST_NAME	"c0000201.addr"		/* 192.0.2.1 */
-#define NAME_SERVERS_MAX 3	/* The C library ignores further ones. */
 #define SAMPLES_MAX	64	/* An answer can be a random subset. */
 /* The files that docs/guides/dns.md creates, and their usual names. */
 static const char *const resolver_files[] = {
@@ -194,7 +193,7 @@ read_name_servers(struct strs *servers)
 
 	if (file == NULL)
 		return;
-	while (servers->n < NAME_SERVERS_MAX &&
+	while (servers->n < DNS_QUERY_SERVERS_MAX &&
 	    fgets(line, sizeof(line), file) != NULL)
 		if (sscanf(line, " nameserver %63s", server) == 1)
 			strs_add(servers, server);
@@ -219,14 +218,11 @@ char *
 host_resolver_silence(void)
 {
 	struct strs	 servers = { 0 };
-	size_t		 silent = 0;
 	char		*text = NULL;
 
 	read_name_servers(&servers);
-	while (silent < servers.n &&
-	    dns_query(servers.item[silent], "localhost.") == WHY_DNS_SILENT)
-		silent++;
-	if (servers.n > 0 && silent == servers.n)
+	if (servers.n > 0 &&
+	    dns_query_any(&servers, "localhost.") == WHY_DNS_SILENT)
 		xasprintf(&text, "The host's resolver does not answer at all: "
 		    "no name server in /etc/resolv.conf responds. Start or "
 		    "replace the one at %s.", servers.item[0]);
