@@ -104,7 +104,8 @@ export const checkKey = c => c.Node + "/" + c.CheckID;
 function headline(rows) {
 	const names = (view, wanted) => new Set(rows.filter(p => p.view === view && wanted(p)).map(p => p.name)).size;
 	const [services, nodes] = ["services", "nodes"].map(view => names(view, p => p.status === "critical"));
-	const down = names("services", () => true) - services;
+	/* A failing service can have no healthy instances too, so it counts in both parts. */
+	const down = names("services", () => true) > services ? names("services", p => p.order <= 1) : 0;
 	const failing = [services > 0 && count(services, "service"), nodes > 0 && count(nodes, "node")].filter(Boolean).join(" and ");
 
 	return [failing && failing + (services + nodes === 1 ? " is failing" : " are failing"),

@@ -176,6 +176,9 @@ def failure_beside_deploy():
         ("web", ["no healthy instances", "1 of 2 failing", "1 of 2 " + PLANNED], FAILING),
         ("orders", ["no healthy instances", "2 of 2 " + PLANNED], PLANNED)])
     look("services")
+    go("now")
+    equal("the headline counts every row without a healthy instance", lambda: texts("h1"),
+          ["2 services are failing, and 3 services have no healthy instances"])
     go("services/web")
     shows("the service's page agrees", "failing since", "1 of 2 failing", "Kernel update")
     look("a service")
