@@ -49,12 +49,21 @@
           Nothing was changed on it.  Remove it from the inventory.  To move it to this cluster instead, see
           "Enroll a host again" in docs/guides/operate.md.
       when: _is_foreign
+    - name: Stop for a member of an open cluster
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }} belongs to an open cluster.  Nothing was changed on it.  Remove it from the
+          inventory, or run "discoctl secure" on a server of that cluster.  To move it to this cluster instead, see
+          "Enroll a host again" in docs/guides/operate.md.
+      when: "'open-cluster' in _status.stdout_lines"
     - name: Stop if there is no cluster and this run must not create one
       ansible.builtin.fail:
         msg: >-
-          No server that responds belongs to a cluster.
+          No server that responds belongs to a secure cluster.
           {{ 'To rule out a second cluster, these must respond too: ' ~ _silent_servers | join(', ')
-          if _silent_servers else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
+          if _silent_servers else 'To create one, remove ' ~ groups.disco_servers[0] ~ ' from the inventory'
+          if groups.disco_servers[0] in _open_servers
+          else 'To create one, include ' ~ groups.disco_servers[0] ~ ' in the run' }}.
       when: not _enrolled and not _issuer
     - name: Copy the package
       ansible.builtin.copy:

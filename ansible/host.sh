@@ -8,12 +8,22 @@ staged=/etc/disco/.ansible-staged.json	# the agent reads no hidden file
 fallback=/etc/disco/.ansible-fallback.json	# exists until a change has started
 creating=/var/lib/disco/ansible-creating	# exists until the cluster is finished
 credentials=/var/lib/disco/secure/state.json
+data=/var/lib/disco
 lock=/run/disco-ansible.lock
 package=/var/cache/disco.deb
 ticket=/run/disco-ansible.ticket
 
 # Prints the key and its value, if the credentials have it.
 credential() { sed -n "s/^ *\"$1\": \"\([^\"]*\)\".*/$1 \1/p" $credentials; }
+
+# Does a host without credentials have a Raft log, or know a server?  "discoctl cluster"
+# refuses such a host by the same rule, but only after the package has restarted its agent.
+in_open_cluster() {
+	for file in $data/raft $data/catalog/raft/log-* $data/catalog/raft/snap-*; do
+		[ ! -e "$file" ] || return 0
+	done
+	timeout 20 discoctl members | grep -qE ' (alive|leaving|failed) +server '
+}
 
 # Prints one line for each fact that is true of this host.
 status() {
@@ -23,7 +33,10 @@ status() {
 	'' | *' installed' | *' not-installed' | *' config-files') echo outdated ;;
 	*) echo outdated && echo half-installed ;;
 	esac
-	[ -e $credentials ] || return 0
+	if [ ! -e $credentials ]; then
+		! in_open_cluster || echo open-cluster
+		return 0
+	fi
 	echo enrolled
 	credential datacenter
 	# All datacenters share this ID, and it outlasts CA rotations and restores.

@@ -30,13 +30,15 @@ _replies: "{{ _all_replies | rejectattr('stdout', 'search', '(?m)^(?!' ~ _cluste
 _silent_servers: "{{ groups.disco_servers | reject('in', _all_replies | map(attribute='item') | list) | list }}"
 _enrolled_servers: "{{ _replies | selectattr('stdout_lines', 'contains', 'enrolled') | map(attribute='item') | list }}"
 _working_servers: "{{ _replies | selectattr('stdout_lines', 'contains', 'has-leader') | map(attribute='item') | list }}"
+_open_servers: "{{ _replies | selectattr('stdout_lines', 'contains', 'open-cluster') | map(attribute='item') | list }}"
 
 # The server that creates the cluster or finishes an interrupted creation, if any.
 # A cluster that has a second server is finished.
 _founder: >-
   {%- if _enrolled_servers | length == 1 -%}
     {{ _replies | selectattr('stdout_lines', 'contains', 'creating') | map(attribute='item') | join }}
-  {%- elif not _enrolled_servers and not _silent_servers and groups.disco_servers[0] in ansible_play_hosts_all -%}
+  {%- elif not _enrolled_servers and not _silent_servers
+  and groups.disco_servers[0] in ansible_play_hosts_all | difference(_open_servers) -%}
     {{ groups.disco_servers[0] }}
   {%- endif -%}
 # The server that issues the tickets, if any.
