@@ -53,6 +53,18 @@ part_upgrade() {
 	check_part upgrade -package/debian
 }
 
+# The tests of other parts whose documents have changed; see .ci/pending.
+part_documents() {
+	local tests
+	if ! tests=$(.ci/pending -t); then
+		step documents false
+	elif [ -z "$tests" ]; then
+		step documents echo "No test of a document is due."
+	else
+		step documents-tests make check "${FLAGS[@]}" TESTS="$tests"
+	fi
+}
+
 part_long-analysis() {
 	local i
 	step simulators make -j"$CPUS" "${FLAGS[@]}" tests-built || return
