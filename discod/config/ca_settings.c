@@ -24,6 +24,7 @@
 
 #define PREFIX	"connect.ca_config."
 #define HOUR_NS	(3600 * NS_PER_S)
+#define INTERMEDIATE_TTL "8760h"
 
 static const char *const vault_names[] = {
 	"Address", "AuthMethod", "CAFile", "CAPath", "CertFile",
@@ -50,6 +51,18 @@ ca_settings_collect(struct values *v, const char *path, const struct json *n)
 		strmap_put(&v->vault, vault_names[i], jw_text(jw, NULL));
 		jw_free(jw);
 	}
+}
+
+void
+ca_settings_check_name(const char *path, const char *where,
+    struct strs *warnings)
+{
+	if (strncasecmp(path, PREFIX, strlen(PREFIX)) != 0)
+		return;
+	for (enum key key = 0; key < KEY_MAX; key++)
+		if (vault_name_equal(path, config_keys[key].path))
+			warning(warnings, where, "%s is ignored; write it as %s",
+			    path, config_keys[key].path);
 }
 
 static const char *
@@ -120,7 +133,7 @@ build_map(const struct values *v, bool vault)
 
 	wb_init(&m.w, 0);
 	if (!vault || strmap_get(&v->vault, "IntermediateCertTTL") == NULL)
-		mp_str(put_name(&m, "IntermediateCertTTL"), "8760h");
+		mp_str(put_name(&m, "IntermediateCertTTL"), INTERMEDIATE_TTL);
 	put_duration(&m, "LeafCertTTL", v_num(v, KEY_CA_LEAF_TTL));
 	put_duration(&m, "RootCertTTL", v_num(v, KEY_CA_ROOT_TTL));
 	mp_str(put_name(&m, "RotationPeriod"), "2160h");
@@ -244,6 +257,47 @@ check_vault(const struct values *v, bool selected, const char *cwd,
 	vault_options_clear(&o);
 }
 
+/* ---- the built-in provider ---- */
+
+/* Returns true if the setting has a value other than this one. */
+static bool
+differs(const struct values *v, const char *name, const char *usual)
+{
+	const char	*text = strmap_get(&v->vault, name), *given;
+	struct json	*list;
+	char		 err[128];
+	int64_t		 a, b;
+	bool		 same;
+
+	if (text == NULL ||
+	    (list = json_parse(text, strlen(text), err, sizeof(err))) == NULL)
+		return false;
+	given = list->child != NULL ? list->child->str : NULL;
+	same = str_empty(given) || strcmp(given, usual) == 0 ||
+	    (dur_parse(given, &a) == 0 && dur_parse(usual, &b) == 0 && a == b);
+	json_free(list);
+	return !same;
+}
+
+#define ONLY_P256	" has no effect, because the built-in CA generates " \
+			"only P-256 keys; supply any other key as private_key"
+
+/* Only Vault takes these settings from a file. */
+static void
+check_builtin(const struct values *v, struct strs *warnings)
+{
+	bool	 generates = v_str(v, KEY_CA_KEY) == NULL;
+
+	if (generates && differs(v, "PrivateKeyType", "ec"))
+		warning(warnings, NULL, PREFIX "private_key_type" ONLY_P256);
+	if (generates && differs(v, "PrivateKeyBits", "256"))
+		warning(warnings, NULL, PREFIX "private_key_bits" ONLY_P256);
+	if (differs(v, "IntermediateCertTTL", INTERMEDIATE_TTL))
+		warning(warnings, NULL, PREFIX "intermediate_cert_ttl has no "
+		    "effect on the built-in CA; set IntermediateCertTTL with "
+		    "\"discoctl connect ca set-config\"");
+}
+
 void
 ca_settings_build(const struct values *v, const struct config_env *env,
     struct config *c)
@@ -266,4 +320,6 @@ ca_settings_build(const struct values *v, const struct config_env *env,
 	if (env->reuse & REUSE_FILES)
 		strmap_copy(&ca->files, &env->running->catalog.ca.files);
 	check_vault(v, vault, env->cwd, c);
+	if (!vault)
+		check_builtin(v, &c->warnings);
 }

@@ -17,5 +17,8 @@ void ca_settings_build(const struct values *, const struct config_env *,
     struct config *);
 /* Reads Vault's files again.  One that cannot be read keeps its contents. */
 void ca_settings_reread(struct config *);
+/* Warns if the path spells a key of ca_config as the API does. */
+void ca_settings_check_name(const char *path, const char *where,
+    struct strs *warnings);
 
 #endif

@@ -96,3 +96,22 @@ config_exposure(const struct config *c, const struct iface_vec *ifs,
 		free(line);
 	}
 }
+
+void
+config_script_exposure(const struct config *c, bool local, struct strs *lines)
+{
+	const struct listen_addr	*l;
+	char				*line;
+
+	if (!c->catalog.script_checks_http)
+		return;
+	for (l = c->listen.item; l < c->listen.item + c->listen.n; l++) {
+		if ((l->kind != SOCK_HTTP_TCP && l->kind != SOCK_HTTPS_TCP) ||
+		    weakness(c, l) == NULL || (!local && is_loopback(l->ip)))
+			continue;
+		xasprintf(&line, "Port %u of %s %s", l->port, l->ip,
+		    weakness(c, l));
+		strs_add(lines, line);
+		free(line);
+	}
+}

@@ -134,17 +134,25 @@ sources_insert(struct sources *s, size_t at, const char *text,
 	s->item[at] = added;
 }
 
-/* named: by who started us, who may have AGENT.JSON; in a directory that is
- * passed over, as by Consul. */
+/*
+ * Returns SYNTAX_BY_NAME for a file that is skipped.  The extension may be in
+ * capitals only if an option names the file, as in Consul.
+ */
+static enum syntax
+syntax_of(const char *path, bool named, enum syntax syntax)
+{
+	if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".json", named))
+		return SYNTAX_JSON;
+	if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".hcl", named))
+		return SYNTAX_HCL;
+	return syntax;
+}
+
 static void
 consider(struct sources *s, const char *path, bool named, enum syntax syntax,
     struct strs *warnings, struct problems *p)
 {
-	if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".json", named))
-		syntax = SYNTAX_JSON;
-	else if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".hcl", named))
-		syntax = SYNTAX_HCL;
-	if (syntax != SYNTAX_BY_NAME)
+	if ((syntax = syntax_of(path, named, syntax)) != SYNTAX_BY_NAME)
 		read_file(s, path, syntax, warnings, p);
 	else
 		warning(warnings, NULL, "skipping file %s, extension must be "
@@ -213,6 +221,40 @@ sources_read(struct sources *s, const struct strs *paths, enum syntax syntax,
 		else
 			consider(s, paths->item[i], true, syntax, warnings, p);
 	}
+}
+
+/* A device such as /dev/null only stands in for a file. */
+void
+sources_skipped(const struct strs *paths, enum syntax syntax, struct strs *files)
+{
+	struct stat st;
+
+	for (size_t i = 0; i < paths->n; i++)
+		if (syntax_of(paths->item[i], true, syntax) == SYNTAX_BY_NAME &&
+		    stat(paths->item[i], &st) == 0 &&
+		    (S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)))
+			strs_add(files, paths->item[i]);
+}
+
+void
+sources_check_skipped(const struct strs *files, struct problems *p)
+{
+	struct sources parsed = { 0 };
+
+	for (size_t i = 0; i < files->n; i++) {
+		const char *path = files->item[i];
+		char *text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
+
+		if (text == NULL)
+			problem(p, path, "cannot read the file: %s",
+			    strerror(errno));
+		else
+			sources_insert(&parsed, 0, text,
+			    text[strspn(text, " \t\r\n")] == '{' ? SYNTAX_JSON :
+			    SYNTAX_HCL, path, p);
+		free(text);
+	}
+	sources_clear(&parsed);
 }
 
 void

@@ -413,6 +413,10 @@ shown(enum key key, const struct values *vs, const struct config *c)
 
 	if (k->flags & KF_SECRET)
 		return false;
+	/* In a file, their default would contradict verify_incoming. */
+	if ((key == KEY_VERIFY_IN_HTTPS || key == KEY_VERIFY_IN_RPC) &&
+	    v_bool(vs, KEY_VERIFY_IN))
+		return v_set(vs, key);
 	switch (k->type) {
 	case T_STR:
 		return effective(key, c) != NULL || k->def != NULL ||

@@ -1,0 +1,26 @@
+/*
+ * Precedence between the two names of a key that Consul has renamed, such as
+ * verify_incoming and tls.defaults.verify_incoming.  Within one file, the name
+ * that Consul prefers wins in either order.  Between files, the last one wins.
+ */
+#ifndef DISCOD_CONFIG_RENAMED_H
+#define DISCOD_CONFIG_RENAMED_H
+
+#include "discod/config/config_int.h"
+
+/*
+ * Call this when a file has set v after setting the key by its other name.  It
+ * leaves the winner in v, and takes over the allocated earlier value.
+ */
+void renamed_rank(enum key, struct value *v, struct value *earlier);
+
+/*
+ * Warns of each ignored name.  Call it just before config_build().
+ *
+ * Up to disco 1.0.0 the last name in a file won.  If only that value lets the
+ * agent start, it stays in effect with a warning.  A reload never changes a key
+ * to such a value.
+ */
+void renamed_settle(struct config *, const struct config_env *);
+
+#endif
