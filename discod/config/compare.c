@@ -220,6 +220,21 @@ find_emptied(const struct comparison *c)
 	strs_clear(&reported);
 }
 
+void
+config_list_emptied(const struct config *c, struct strs *files)
+{
+	char *file;
+
+	for (size_t i = 0; i < KEY_MAX; i++) {
+		if (c->values->v[i].where == NULL)
+			continue;
+		file = file_of(c->values->v[i].where);
+		if (!strs_has(files, file) && is_blank(file))
+			strs_add(files, file);
+		free(file);
+	}
+}
+
 #define DEF_LIST(vec, at) \
 	(struct def_list){ (const char *)(vec).item, (vec).n, &(at) }
 

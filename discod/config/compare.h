@@ -23,4 +23,7 @@ typedef void config_change_fn(enum config_change, const char *subject,
 void config_compare(const struct config *running, const struct config *next,
     config_change_fn *, void *arg);
 
+/* Adds each empty file from which the configuration still has a key. */
+void config_list_emptied(const struct config *, struct strs *files);
+
 #endif
