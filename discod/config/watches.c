@@ -7,6 +7,7 @@
 
 #include "common/schema/walk.h"
 #include "common/base/util.h"
+#include "common/codec/loose.h"
 #include "common/model/watch.h"
 #include "discod/config/config_int.h"
 
@@ -31,6 +32,20 @@ add_text(struct strs *texts, const struct json *watch)
 	put_json(jw, watch);
 	strs_add(texts, jw_text(jw, NULL));
 	jw_free(jw);
+}
+
+void
+watches_loosen(struct json *list)
+{
+	for (struct json *w = list->child; w != NULL; w = w->next) {
+		loose_value(w, JSON_OBJECT);
+		if (w->type != JSON_OBJECT)
+			continue;
+		for (struct json *c = w->child; c != NULL; c = c->next)
+			if (strcmp(c->key, "args") != 0 &&
+			    strcmp(c->key, "tag") != 0)
+				loose_value(c, JSON_OBJECT);
+	}
 }
 
 void
