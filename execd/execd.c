@@ -73,6 +73,7 @@ on_start(struct child *c, void *arg)
 	runs_set_max(x->runs, (size_t)x->conf.max_runs);
 	x->watches = watches_new(c, x->runs, x->agent_fd, x->unconfined);
 	watches_set(x->watches, &x->conf);
+	watches_resume(x->watches);
 }
 
 static void

@@ -10,6 +10,10 @@
  * The process is `discoctl watch -plan=-`.  There may be a token in the watch,
  * so the process gets it on its standard input (input.h), together with the
  * socket that leads to apid.  What it and its handlers print goes to our log.
+ *
+ * An event watch must not deliver an event twice.  Its position (watch_report.h)
+ * is therefore kept here for its next process, and in the carry-over file for the
+ * next execd.
  */
 #include <bsd/sys/queue.h>
 #include <errno.h>
@@ -26,6 +30,8 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/model/watch.h"
+#include "common/model/watch_report.h"
+#include "common/privsep/carryover.h"
 #include "common/query/query_loop.h"
 #include "common/types/errors.h"
 #include "execd/input.h"
@@ -48,6 +54,7 @@ struct watch_run {
 	enum watch_state	 state;
 	char			*plan, *title;
 	char			*url;		/* of its webhook, or NULL */
+	char			*position;	/* or NULL */
 	struct watch_health	*health;	/* from start() to end() */
 	bool			 wanted;
 	bool			 hinted;	/* The log has named the key. */
@@ -76,13 +83,81 @@ struct watches {
 
 static void	start(struct watch_run *);
 
+/* ---- positions of event watches ---- */
+
+static uint64_t
+plan_hash(const struct watch_run *w)
+{
+	return hash_bytes(w->plan, strlen(w->plan), 0);
+}
+
+static void
+save_positions(const struct watches *ws)
+{
+	const struct watch_run	*w;
+	struct wbuf		 b;
+
+	wb_init(&b, 0);
+	TAILQ_FOREACH(w, &ws->list, entry) {
+		if (w->position == NULL || w->state == WS_ENDING)
+			continue;
+		wb_u64(&b, plan_hash(w));
+		wb_u8(&b, (uint8_t)strlen(w->position));
+		wb_bytes(&b, w->position, strlen(w->position));
+	}
+	carryover_replace(child_carryover(ws->daemon), &b);
+	wb_free(&b);
+}
+
+void
+watches_resume(struct watches *ws)
+{
+	struct watch_run	*w;
+	struct wbuf		 b;
+	struct rbuf		 r;
+	const uint8_t		*position;
+	uint64_t		 hash;
+	size_t			 len;
+
+	wb_init(&b, 0);
+	carryover_read(child_carryover(ws->daemon), &b);
+	rb_init(&r, b.p, b.len);
+	for (;;) {
+		hash = rb_u64(&r);
+		len = rb_u8(&r);
+		position = rb_bytes(&r, len);
+		if (!rb_ok(&r))
+			break;
+		TAILQ_FOREACH(w, &ws->list, entry)
+			if (w->position == NULL && plan_hash(w) == hash)
+				break;
+		if (w != NULL)
+			w->position = xmemdup_str(position, len);
+	}
+	wb_free(&b);
+}
+
+/* Returns true if the watch's line was a report of its position. */
+static bool
+take_position(struct watch_run *w)
+{
+	const char	*position = watch_report_position(w->line);
+
+	if (position == NULL)
+		return false;
+	free(w->position);
+	w->position = xstrdup(position);
+	save_positions(w->all);
+	return true;
+}
+
 /* ---- its output ---- */
 
 static void
 flush_line(struct watch_run *w)
 {
 	w->line[w->len] = '\0';
-	if (watch_health_line(w->health, w->line))
+	if (take_position(w) || watch_health_line(w->health, w->line))
 		w->len = 0;
 	if (err_is_watch_failure(w->line))
 		log_warnx("watch %s: failed" LOG_OUTPUT "%s", w->title,
@@ -164,6 +239,7 @@ watch_run_free(struct watch_run *w)
 	free(w->plan);
 	free(w->title);
 	free(w->url);
+	free(w->position);
 	watch_health_free(w->health);
 	free(w);
 }
@@ -209,11 +285,24 @@ on_timer(void *arg)
 }
 
 static void
+make_variables(const struct watch_run *w, struct strs *variables)
+{
+	char	*text;
+
+	strs_copy(variables, &w->all->environment);
+	if (w->position == NULL)
+		return;
+	xasprintf(&text, WATCH_POSITION_VARIABLE "=%s", w->position);
+	strs_add(variables, text);
+	free(text);
+}
+
+static void
 start(struct watch_run *w)
 {
-	struct strs	 args = { 0 };
+	struct strs	 args = { 0 }, variables = { 0 };
 	struct spawn	 s = { .daemon = w->all->daemon, .args = &args,
-			    .variables = &w->all->environment,
+			    .variables = &variables,
 			    .unconfined = w->all->unconfined };
 	char		 err[512] = "";
 
@@ -231,9 +320,11 @@ start(struct watch_run *w)
 	strs_add(&args, "watch");
 	strs_add(&args, "-http-addr=" WATCH_AGENT_ADDRESS);
 	strs_add(&args, "-plan=-");
+	make_variables(w, &variables);
 	w->pid = spawn(&s, &w->fd, err, sizeof(err));
 	close(s.in);
 	strs_clear(&args);
+	strs_clear(&variables);
 	if (w->pid == -1) {
 		log_warnx("watch %s: %s", w->title, err);
 		later(w);

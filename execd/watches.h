@@ -24,5 +24,10 @@ void watches_free(struct watches *);
  * gone from it.  The others run on, unless their environment has changed.
  */
 void watches_set(struct watches *, const struct conf_exec *);
+/*
+ * Lets the event watches continue where they were in the previous execd.  Call
+ * it once, in the same turn as the first watches_set().
+ */
+void watches_resume(struct watches *);
 
 #endif

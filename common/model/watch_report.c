@@ -4,6 +4,7 @@
 #include <bsd/stdlib.h>
 #include <string.h>
 
+#include "common/base/util.h"
 #include "common/model/watch_report.h"
 
 #define NUMBER_MAX	999
@@ -20,4 +21,14 @@ watch_report_parse(const char *line, enum watch_event *event, int *number)
 	*event = (enum watch_event)line[n];
 	*number = (int)strtonum(line + n + 1, 0, NUMBER_MAX, &error);
 	return error == NULL;
+}
+
+const char *
+watch_report_position(const char *line)
+{
+	const size_t	n = strlen(WATCH_POSITION_MARK);
+
+	if (strncmp(line, WATCH_POSITION_MARK, n) != 0)
+		return NULL;
+	return line[n] == '\0' || uuid_valid(line + n) ? line + n : NULL;
 }

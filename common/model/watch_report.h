@@ -3,7 +3,8 @@
  *
  * A report is a line in the pipe that also carries the handler's output, so the
  * two stay in order.  A handler could imitate a report.  It therefore has only
- * numbers, and cannot show a text to callers that may not see the output.
+ * numbers or a UUID, and cannot show a text to callers that may not see the
+ * output.
  */
 #ifndef COMMON_MODEL_WATCH_REPORT_H
 #define COMMON_MODEL_WATCH_REPORT_H
@@ -28,5 +29,15 @@ enum watch_event {
 
 /* Returns true if the line, without its newline, is a report. */
 bool watch_report_parse(const char *line, enum watch_event *, int *number);
+
+/*
+ * Before an event watch calls its handler, it reports its position: the ID of the
+ * last event, or an empty string if there has been none.  execd passes it to the
+ * watch's next process in this environment variable.
+ */
+#define WATCH_POSITION_MARK	"\177position "
+#define WATCH_POSITION_VARIABLE	"DISCO_WATCH_POSITION"
+/* Returns the position within the line, or NULL if the line is no such report. */
+const char *watch_report_position(const char *line);
 
 #endif

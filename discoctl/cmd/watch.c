@@ -76,6 +76,31 @@ report(const struct watcher *w, enum watch_event event, int number)
 	(void)dprintf(STDERR_FILENO, WATCH_REPORT_FORMAT, (int)event, number);
 }
 
+static void
+report_position(const struct watcher *w)
+{
+	if (w->agent_fd == -1 || w->watch.type != WATCH_EVENT)
+		return;
+	fflush(stderr);
+	(void)dprintf(STDERR_FILENO, "\n" WATCH_POSITION_MARK "%s\n",
+	    str_or(w->last_event, ""));
+}
+
+/* Continues after the events that an earlier process has delivered. */
+static void
+resume_position(struct watcher *w)
+{
+	const char	*position = getenv(WATCH_POSITION_VARIABLE);
+
+	if (position == NULL || w->agent_fd == -1 ||
+	    w->watch.type != WATCH_EVENT)
+		return;
+	w->last_event = xstrdup(position);
+	w->last = xstrdup("[]");
+	w->told = true;
+	(void)unsetenv(WATCH_POSITION_VARIABLE);
+}
+
 /* ---- handlers ---- */
 
 /* The account of a service usually has a login shell that runs nothing. */
@@ -214,6 +239,7 @@ tell(const struct watcher *w, const char *text)
 {
 	int	rc;
 
+	report_position(w);
 	report(w, WATCH_HANDLER_BEGAN, 0);
 	rc = w->watch.http.path != NULL ? send_http(w, text) :
 	    run_command(w, text);
@@ -572,6 +598,7 @@ run_watch(struct watcher *w)
 	if (!w->plan)
 		warn_of_hidden_rows(w->c, p);
 	w->title = watch_title(p);
+	resume_position(w);
 	query_loop_init(&w->loop, may_lag(p) ? &stale_pace : &leader_pace);
 	catch_signals();
 	rc = p->args.n == 0 && p->script == NULL && p->http.path == NULL ?
