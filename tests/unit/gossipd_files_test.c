@@ -24,6 +24,13 @@ child_writer(struct child *c)
 	return c->writer;
 }
 
+int
+child_carryover(struct child *c)
+{
+	(void)c;
+	return -1;
+}
+
 const char *
 child_dir(struct child *c)
 {
