@@ -612,6 +612,38 @@ START_TEST(many_repairs_share_a_few_reads_and_the_last_is_not_lost)
 }
 END_TEST
 
+START_TEST(a_failed_repair_is_retried_and_delays_no_change)
+{
+	struct bench	b;
+	struct held	h;
+	uint64_t	due;
+
+	setup(&b);
+	held_node(&h, &b);
+	full(&b, &h);
+	sync_repair(b.s);
+	sync_run(b.s, b.now);
+	called(&b, "Catalog.NodeServiceList");
+	sync_answer(b.s, "No cluster leader", NULL, 0, b.now);
+	sync_repair(b.s);
+	due = sync_run(b.s, b.now);
+	ck_assert_uint_ge(due, b.now + 15 * SEC);
+	ck_assert_uint_le(due, b.now + 30 * SEC);
+	/* Nobody waits for this change, as with the result of a check. */
+	register_service(b.a, "{\"Name\":\"web\"}", false, 0, err, sizeof(err));
+	sync_changed(b.s);
+	sync_run(b.s, b.now += SEC);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	held_service(&h, &b, "web");
+	sync_run(b.s, b.now = due);
+	answer_repair(&b, &h);
+	idle(&b);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 static void
 register_tag(struct bench *b, const char *tag)
 {
@@ -1595,6 +1627,7 @@ UNIT_MAIN("catalogd_sync",
     tokens_are_the_items_own_else_the_default,
     what_concerns_the_node_has_the_agents_token,
     many_repairs_share_a_few_reads_and_the_last_is_not_lost,
+    a_failed_repair_is_retried_and_delays_no_change,
     a_repair_does_not_undo_the_tags_of_a_registration,
     runs_every_one_to_two_minutes,
     large_clusters_spread_out,

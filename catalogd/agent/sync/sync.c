@@ -163,19 +163,24 @@ void
 sync_failed(struct sync *s, const char *error, uint64_t now)
 {
 	uint64_t	 at = now + RETRY_MS + sync_stagger(s, RETRY_MS);
+	const bool	 repair_unread = s->repairing && s->phase != PUSH;
 
 	if (s->up_at < at)
 		at = s->up_at;
 	s->up_at = AGENT_NEVER;
 	sync_say(s, true, "anti-entropy: failed to sync %s: %s",
 	    s->full ? "remote state" : "changes", error);
-	s->failed |= s->phase != PUSH;
+	/* A repair is optional, so its failure must not delay later changes. */
+	s->failed |= s->phase != PUSH && !repair_unread;
 	s->phase = IDLE;
 	sync_sent_clear(s);
 	value_clear(K_BYTES, NULL, &s->services);
 	if (s->again)
 		s->full_at = now;
-	else if (s->full || at < s->full_at)
+	else if (repair_unread) {
+		s->repair = true;
+		s->repair_at = at;
+	} else if (s->full || at < s->full_at)
 		s->full_at = at;
 	s->full = s->again = false;
 }
