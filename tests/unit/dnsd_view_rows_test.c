@@ -419,6 +419,12 @@ START_TEST(the_zone_waits_for_a_view_that_was_lost)
 	xfr_view(w.xfr, VIEW_SERVICE, web, w.view);
 	ck_assert(xfr_complete(w.xfr));
 	ck_assert_uint_eq(zone_digest(w.xfr->zone), before);
+	/* A view that is too large never returns. */
+	for (int i = 0; i < 2; i++) {
+		xfr_view_lost(w.xfr, VIEW_SERVICE, web);
+		xfr_too_large(w.xfr, VIEW_SERVICE, web);
+		ck_assert(xfr_complete(w.xfr));
+	}
 	world_end(&w);
 }
 END_TEST
