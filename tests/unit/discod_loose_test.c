@@ -111,6 +111,16 @@ START_TEST(null_in_a_map_is_the_empty_string)
 }
 END_TEST
 
+START_TEST(a_nul_byte_is_named)
+{
+	struct got	g;
+
+	build_key(&g, KEY_NODE_NAME, "\"a\\u0000b\"");
+	ck_assert(any_line(&g.p.line, "string that contains a NUL byte"));
+	got_clear(&g);
+}
+END_TEST
+
 /* Converters from HCL to JSON write each block as a list of one. */
 START_TEST(a_watch_takes_lists_of_one)
 {
@@ -134,4 +144,5 @@ UNIT_MAIN("discod_loose",
     other_lists_skip_blank_items,
     space_around_a_network_is_ignored,
     null_in_a_map_is_the_empty_string,
+    a_nul_byte_is_named,
     a_watch_takes_lists_of_one)
