@@ -48,6 +48,9 @@ def is_signal_lock(pid, fd, target, rest):
 
 
 def is_forbidden(pid, call, fd, target, rest, known):
+    # A file in memory has no disk to wait for.
+    if target is not None and target.startswith("/memfd:"):
+        return False
     if call in DISK_CALLS:
         return True
     if call in OPEN_CALLS:
