@@ -104,7 +104,8 @@ log_refusal(const char *err)
 static void
 adopt(struct parent *p, struct config *cfg, bool requested)
 {
-	const bool steps = cfg->order != p->cfg.order;
+	/* This tag has the phase, and a key that conflicts with it. */
+	const bool steps = !str_equal(cfg->agent.secure, p->cfg.agent.secure);
 
 	log_warnings(cfg, requested ? NULL : &p->cfg.warnings);
 	cfg->catalog.reloads = p->cfg.catalog.reloads + requested;
@@ -120,6 +121,7 @@ adopt(struct parent *p, struct config *cfg, bool requested)
 	/* gossipd reads its keys and tags only at its start. */
 	if (steps)
 		kid_renew(p, PROC_GOSSIPD);
+	sink_history(p);
 	kids_start(p);
 }
 
@@ -191,7 +193,6 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	}
 	adopt(p, &cfg, true);
 	note_files_read(p);
-	sink_history(p);
 	discod_tell_reloaded(p, NULL);
 	log_info("reload: sent the new configuration to all daemons");
 	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");
