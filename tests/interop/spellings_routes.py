@@ -13,7 +13,7 @@ def quoted(text):
 
 def local_state(p):
     checks = p.get("/v1/agent/checks")
-    for c in checks.values():   # the others change by themselves
+    for c in checks.values():   # only a TTL check has a stable status
         c["Status"] = c["Status"] if c.get("Type") == "ttl" else None
         c["Definition"] = c["Interval"] = c["Timeout"] = None
     return {"services": p.get("/v1/agent/services"), "checks": checks}
