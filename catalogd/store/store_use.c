@@ -23,9 +23,8 @@
 #define ROW_OVERHEAD	256
 /* A status and output count as this many bytes, so no result is refused. */
 #define RESULT_BYTES	256
-/* A session counts once for each unit, but 10,000 of any size always fit. */
-#define SESSION_UNIT_BYTES	512
-#define SESSION_WEIGHT_MAX	10
+/* A larger session counts twice.  More would refuse what has always fitted. */
+#define SESSION_SMALL_BYTES	512
 #define SESSION_WORD_MAX	32
 
 struct store_use {
@@ -76,12 +75,11 @@ size_t
 store_use_session_weight(const struct session *x)
 {
 	struct session	bare = *x;
-	size_t		bytes;
 
 	bare.id = bare.behavior = NULL;
 	bare.create_index = bare.modify_index = 0;
-	bytes = schema_size_lean(&session_schema, &bare);
-	return MIN(howmany(bytes, SESSION_UNIT_BYTES), SESSION_WEIGHT_MAX);
+	return 1 + (schema_size_lean(&session_schema, &bare) >
+	    SESSION_SMALL_BYTES);
 }
 
 const char *

@@ -968,6 +968,63 @@ START_TEST(named_queries_leave_room_for_those_of_sessions)
 }
 END_TEST
 
+static char	pressure[256];
+
+static void
+note_pressure(const char *name, const char *evidence)
+{
+	(void)snprintf(pressure, sizeof(pressure), "%s: %s", name, evidence);
+}
+
+/* Sends 100 requests at once, and returns how many get a session. */
+static size_t
+create_sessions(struct closed *c, const char *name, int name_len)
+{
+	struct session_request	 req = { .datacenter = DC, .op = S("create"),
+				    .token = S("sessions") };
+	struct answer		 a[100];
+	size_t			 accepted = 0;
+
+	req.session.node = S("n-unseen");
+	xasprintf(&req.session.name, "%-*s", name_len, name);
+	for (size_t i = 0; i < NELEM(a); i++)
+		begin(&c->w, "Session.Apply", &session_request_schema, &req,
+		    &a[i]);
+	for (size_t i = 0; i < NELEM(a); i++) {
+		await(&a[i]);
+		accepted += a[i].error == NULL;
+		ck_assert_msg(a[i].error == NULL || strstr(a[i].error,
+		    "too many sessions") != NULL, "%s", a[i].error);
+		answer_clear(&a[i]);
+	}
+	free(req.session.name);
+	return accepted;
+}
+
+START_TEST(a_program_that_fills_the_sessions_leaves_room_for_others)
+{
+	struct closed	 c;
+	size_t		 n = 0;
+
+	closed_init(&c);
+	limits_notify(note_pressure);
+	ck_write(&c, &(struct write){ ADMIN, DESTROY, NULL });
+	/* Large sessions fill the quota in fewer requests. */
+	for (int i = 0; i < 126; i++)
+		n += create_sessions(&c, "celery-1", 600);
+	ck_assert_uint_eq(n, 12500);
+	ck_assert_uint_eq(create_sessions(&c, "celery-2", 0), 0);
+	ck_assert_ptr_nonnull(strstr(pressure, "node_sessions: Its largest user "
+	    "is node n-unseen (sessions named celery...)"));
+	ck_assert_ptr_nonnull(strstr(pressure, "limits.quota_multiplier"));
+	ck_assert_uint_eq(create_sessions(&c, "patroni", 0), 100);
+	c.w.srv->conf.quota_multiplier = 2;
+	ck_assert_uint_eq(create_sessions(&c, "celery-2", 0), 100);
+	limits_notify(NULL);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(the_multiplier_raises_a_quota_and_refusals_are_counted)
 {
 	struct closed		 c;
@@ -1463,6 +1520,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     writes_of_configuration_entries_take_turns,
     nameless_queries_need_a_permission_and_have_a_quota,
     named_queries_leave_room_for_those_of_sessions,
+    a_program_that_fills_the_sessions_leaves_room_for_others,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_service_that_fills_a_node_leaves_room_for_others,
     refused_copies_of_tags_do_not_count_against_later_checks,

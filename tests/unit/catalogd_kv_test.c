@@ -359,7 +359,7 @@ create_random(struct fixture *f, struct rng *rng, struct session_model *m)
 
 	m->node = node % 2;
 	m->checks = 0;
-	m->weight = large == 3 ? 10 : 1 + large;
+	m->weight = large > 0 ? 2 : 1;
 	xasprintf(&x.name, "job%*s", large == 3 ? 16000 : 512 * (int)large, "");
 	for (unsigned n = rng_below(rng, 4); n > 0; n--) {
 		m->checks |= 1u << (c = rng_below(rng, 6)) % 3;

@@ -11,8 +11,11 @@
 #include "catalogd/store/store_use.h"
 #include "common/types/limits.h"
 
-/* They all end in one log entry, which must not delay Raft's heartbeats. */
-#define QUOTA_NODE_SESSIONS	100000
+/*
+ * The sessions of a failed node end in one log entry.  With a locked key each,
+ * this many take a little less than the default election timeout.
+ */
+#define QUOTA_NODE_SESSIONS	25000
 #define QUOTA_QUERIES		20000	/* in the datacenter */
 #define QUOTA_SUBJECT_TOKENS	10000
 #define QUOTA_SUBJECT_BYTES	(2u << 20)	/* of their descriptions */
