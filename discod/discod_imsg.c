@@ -2,13 +2,10 @@
  * Dispatch of the children's messages, and the methods Parent.*, which only
  * apid may call.
  */
-#include <pwd.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "common/base/duration.h"
-#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
@@ -28,7 +25,7 @@
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
 #include "discod/peers_json.h"
-#include "discod/procstat.h"
+#include "discod/process_status.h"
 #include "discod/programs.h"
 #include "discod/provision/consul_links.h"
 #include "discod/reload.h"
@@ -38,63 +35,6 @@
 #include "discod/takeover/standby.h"
 #include "discod/takeover/takeover.h"
 #include "discod/watchdog.h"
-
-#define PROC_TEXT_MAX 65536
-
-static char *
-proc_file(pid_t pid, const char *name)
-{
-	char	path[64];
-	size_t	len;
-
-	(void)snprintf(path, sizeof(path), "/proc/%ld/%s", (long)pid, name);
-	return file_read(path, PROC_TEXT_MAX, &len);
-}
-
-static void
-set_user(struct daemon_status *d, uid_t uid)
-{
-	struct passwd	*pw = getpwuid(uid);
-
-	if (pw != NULL)
-		str_set(&d->user, pw->pw_name);
-	else
-		xasprintf(&d->user, "%lu", (unsigned long)uid);
-}
-
-/* What the kernel says, not what we asked for. */
-static void
-from_proc(struct daemon_status *d, pid_t pid, bool chrooted, bool landlock)
-{
-	struct proc_status	st;
-	struct proc_stat	times;
-	char			buf[64], *text;
-
-	if ((text = proc_file(pid, "status")) != NULL &&
-	    status_parse(text, &st) == 0) {
-		set_user(d, st.uid);
-		d->memory = st.rss;
-		d->anonymous = st.anonymous;
-		d->mapped = st.mapped;
-		st.landlock = landlock;
-		/* The kernel also shows a filter of the host. */
-		if (sandbox_omits(SANDBOX_SECCOMP))
-			st.seccomp = 0;
-		str_set(&d->sandbox, sandbox_text(&st, chrooted, buf,
-		    sizeof(buf)));
-	}
-	free(text);
-	/* Closed to an ordinary user for a process that may not be traced:
-	 * the resident size stands in for it. */
-	if ((text = proc_file(pid, "smaps_rollup")) != NULL)
-		(void)smaps_parse(text, &d->memory, &d->anonymous);
-	free(text);
-	if ((text = proc_file(pid, "stat")) != NULL &&
-	    stat_parse(text, &times) == 0 && sysconf(_SC_CLK_TCK) > 0)
-		d->cpu = times.ticks *
-		    (NS_PER_S / (uint64_t)sysconf(_SC_CLK_TCK));
-	free(text);
-}
 
 static void
 add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
@@ -116,8 +56,9 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 		return;
 	since = self ? p->started_ms : k->started_ms;
 	d->uptime = (int64_t)(now - since) * NS_PER_MS;
-	from_proc(d, pid, !self && p->as_root && !sandbox_omits(SANDBOX_CHROOT) &&
-	    k->proc != PROC_EXECD, k->landlock);
+	process_status_read(d, &k->sample, !self && p->as_root &&
+	    !sandbox_omits(SANDBOX_CHROOT) && k->proc != PROC_EXECD,
+	    k->landlock, now);
 }
 
 static void
