@@ -316,7 +316,7 @@ on_signal(int signo, void *arg)
 			break;
 		}
 		log_info("signal 1 (Hangup): reloading");
-		(void)suite_reload(p, err, sizeof(err));
+		(void)suite_reload(p, true, err, sizeof(err));
 		break;
 	case SIGUSR1:
 		sinks_reopen(p);

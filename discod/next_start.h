@@ -10,8 +10,11 @@
 
 #include "discod/parent.h"
 
-/* Call this after the start and after each reload.  error is NULL on success. */
-void next_start_loaded(struct parent *, const char *error);
+/*
+ * Call this after the start and after each reload.  requested is true if a user
+ * asked for the reload.  error is NULL on success.
+ */
+void next_start_loaded(struct parent *, bool requested, const char *error);
 /*
  * Updates the conditions.  Unless a user is waiting for the result, it looks for
  * new changes only once a minute.

@@ -126,9 +126,9 @@ adopt(struct parent *p, struct config *cfg, bool requested)
 }
 
 static void
-note_files_read(struct parent *p)
+note_files_read(struct parent *p, bool requested)
 {
-	next_start_loaded(p, NULL);
+	next_start_loaded(p, requested, NULL);
 	auto_reload_update(p->auto_reload);
 }
 
@@ -164,12 +164,12 @@ suite_refresh_for_move(struct parent *p)
 		return suite_refresh(p);
 	}
 	adopt(p, &cfg, false);
-	note_files_read(p);
+	note_files_read(p, false);
 	return 0;
 }
 
 int
-suite_reload(struct parent *p, char *err, size_t errlen)
+suite_reload(struct parent *p, bool requested, char *err, size_t errlen)
 {
 	struct config		cfg;
 
@@ -185,14 +185,14 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	memset(&cfg, 0, sizeof(cfg));
 	if (config_reload(&p->cfg, &cfg, err, errlen) != CONFIG_RUN) {
 		log_refusal(err);
-		next_start_loaded(p, err);
+		next_start_loaded(p, requested, err);
 		discod_tell_reloaded(p, err);
 		notify(p->notify_path,
 		    "READY=1\nSTATUS=reload failed, see the log");
 		return -1;
 	}
 	adopt(p, &cfg, true);
-	note_files_read(p);
+	note_files_read(p, requested);
 	discod_tell_reloaded(p, NULL);
 	log_info("reload: sent the new configuration to all daemons");
 	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");
@@ -204,7 +204,7 @@ static void
 reload_for(struct parent *p, struct ipc *l, const uint32_t *id, size_t n)
 {
 	char			err[1024];
-	int			rc = suite_reload(p, err, sizeof(err));
+	int			rc = suite_reload(p, true, err, sizeof(err));
 	struct reload_result	result = { p->cfg.need_restart };
 	size_t			i;
 
@@ -250,13 +250,13 @@ on_files_changed(void *arg)
 	if (p->phase != SUITE_RUNNING)
 		return false;
 	log_info("configuration files changed; reloading");
-	(void)suite_reload(p, err, sizeof(err));
+	(void)suite_reload(p, false, err, sizeof(err));
 	return true;
 }
 
 void
 reload_init(struct parent *p)
 {
-	next_start_loaded(p, NULL);
+	next_start_loaded(p, false, NULL);
 	p->auto_reload = auto_reload_new(p->ev, &p->cfg, on_files_changed, p);
 }

@@ -17,8 +17,9 @@ void reload_init(struct parent *);
  * Reads the configuration again and sends it to the children.  Returns 0, or -1
  * with the reason in err, and then the old configuration stays in effect.  Both
  * results are logged.  Success invalidates all pointers into the old one.
+ * requested is false if the agent reloads by itself.
  */
-int suite_reload(struct parent *, char *err, size_t errlen);
+int suite_reload(struct parent *, bool requested, char *err, size_t errlen);
 
 /* Returns 0, or -1 after a log line; see config_refresh() and suite_reload(). */
 int suite_refresh(struct parent *);
