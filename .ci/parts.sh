@@ -84,6 +84,8 @@ part_long-peers() {
 	SEED=$(date +%s) check_part long-peers
 	variant acl-rules tests/run "$BUILD" interop/acl-rules
 	variant differential N=3000 tests/run "$BUILD" interop/differential
+	variant requests SAMPLE=100 tests/interop/differential-cluster
+	variant requests-allow SAMPLE=100 POLICY=allow tests/interop/differential-cluster
 }
 
 part_long-packages() {
