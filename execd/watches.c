@@ -11,9 +11,9 @@
  * so the process gets it on its standard input (input.h), together with the
  * socket that leads to apid.  What it and its handlers print goes to our log.
  *
- * An event watch must not deliver an event twice.  Its position (watch_report.h)
- * is therefore kept here for its next process, and in the carry-over file for the
- * next execd.
+ * An event watch must not deliver an event twice.  Its position
+ * (watch_report.h) is therefore kept here for its next process, and in the
+ * carry-over file for the next execd.
  */
 #include <bsd/sys/queue.h>
 #include <errno.h>

@@ -151,9 +151,9 @@ uint64_t rcore_confirmed(const struct rcore *);
 /* Returns this follower's witness, which is zeroed if it follows no leader. */
 struct witness rcore_witness(const struct rcore *);
 /*
- * Returns true if the witness proves what rcore_confirm() would: this server has
- * applied everything that any leader had committed when the witness was made.
- * It proves nothing for a read that began later.
+ * Returns true if the witness proves what rcore_confirm() would: this server
+ * has applied everything that any leader had committed when the witness was
+ * made.  It proves nothing for a read that began later.
  */
 bool rcore_witnessed(const struct rcore *, const struct witness *);
 

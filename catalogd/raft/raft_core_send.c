@@ -14,10 +14,10 @@
  * previous round.  It asks all if those take longer than QUICK_MS, and once per
  * election timeout, to find out which are the quickest now.
  *
- * A follower that forwards a read sends a witness with it, which states the same
- * as its CONFIRMED would.  If that follower and the leader are a quorum, the
- * read needs no round.  No later leader existed when the read began, because one
- * of the two would have voted for it, and would have left the term.
+ * A follower that forwards a read sends a witness with it, which states the
+ * same as its CONFIRMED would.  If that follower and the leader are a quorum,
+ * the read needs no round.  No later leader existed when the read began,
+ * because one of the two would have voted for it, and would have left the term.
  *
  * And a leader with no more entries to send tells its followers what is
  * committed by an APPEND without entries.

@@ -31,13 +31,13 @@ enum watch_event {
 bool watch_report_parse(const char *line, enum watch_event *, int *number);
 
 /*
- * Before an event watch calls its handler, it reports its position: the ID of the
- * last event, or an empty string if there has been none.  execd passes it to the
- * watch's next process in this environment variable.
+ * Before an event watch calls its handler, it reports its position: the ID of
+ * the last event, or an empty string if there has been none.  execd passes it
+ * to the watch's next process in this environment variable.
  */
 #define WATCH_POSITION_MARK	"\177position "
 #define WATCH_POSITION_VARIABLE	"DISCO_WATCH_POSITION"
-/* Returns the position within the line, or NULL if the line is no such report. */
+/* Returns the position within the line, or NULL if it reports none. */
 const char *watch_report_position(const char *line);
 
 #endif

@@ -876,9 +876,9 @@ world_in_dns(const struct world *w)
 }
 
 struct tally {
-	unsigned	kept;		/* failures that outlasted a first answer */
+	unsigned	kept;		/* failures after a first answer */
 	unsigned	longest;	/* absence of a healthy instance */
-	unsigned	longest_old;	/* if first answers override all notes */
+	unsigned	longest_old;	/* if first answers end all notes */
 };
 
 static void
@@ -916,9 +916,10 @@ world_run(uint64_t seed, struct tally *t)
 
 /*
  * A reported failure stays out of DNS, whenever the host first looks the name
- * up.  A healthy instance is absent only while the withdrawal is missing and the
- * host has seen no change of the instance.  The longest such absence is the same
- * as if first answers overrode all notes: the time to the next state exchange.
+ * up.  A healthy instance is absent only while the withdrawal is missing and
+ * the host has seen no change of the instance.  The longest such absence is the
+ * same as if first answers overrode all notes: the time to the next state
+ * exchange.
  */
 START_TEST(lost_and_late_notes_hide_a_healthy_instance_no_longer)
 {

@@ -5,8 +5,8 @@
  *
  * Checked all the time: one leader a term, every server applies the same entry
  * at an index, what was acknowledged stays, commits do not go back, and a
- * leader that was confirmed has everything that was acknowledged before.  The same
- * holds for a leader that accepts the witness of a forwarded read.
+ * leader that was confirmed has everything that was acknowledged before.  The
+ * same holds for a leader that accepts the witness of a forwarded read.
  *
  * When the faults end, a fixed membership must first commit while a minority
  * stays away.  Then all servers return, and must agree.

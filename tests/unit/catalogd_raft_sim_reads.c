@@ -3,9 +3,9 @@
  *
  * A read carries its sender's witness, and must see every entry that any server
  * had applied when it began.  Reads do not use Raft's connections.  They cross
- * partitions, can be very late, and some reach a server that is not the sender's
- * leader, as after a change of addresses.  A paused server still sends and serves
- * them, as it would at the moment when it resumes.
+ * partitions, can be very late, and some reach a server that is not the
+ * sender's leader, as after a change of addresses.  A paused server still sends
+ * and serves them, as it would at the moment when it resumes.
  */
 #include "tests/unit/catalogd_raft_sim_i.h"
 

@@ -797,7 +797,7 @@ server_call(struct server *srv, const struct msg_call *mc,
 	c->relayed = (mc->flags & CALL_VIA_SERVER) != 0;
 	c->from_dc = (mc->flags & CALL_VIA_DC) != 0;
 	c->from_api = mc->target == CALL_ANY_SERVER;
-	/* The witness is not kept, so a query that has blocked needs a round. */
+	/* The witness is not kept, so a query that wakes needs a round. */
 	c->confirmed = c->relayed && c->method->read && srv->replica != NULL &&
 	    replica_witnessed(srv->replica, &mc->witness);
 	c->client = c->from_api ? CLIENT_API : mc->client;
