@@ -82,7 +82,7 @@ def with_query(request, *parameters):
 
 
 def title(route):
-    """Returns the name of a write, which tells it from others with the same path."""
+    """Returns the name of a write, which differs from others with the same path."""
     if route.request == "PUT txn":
         (what, operation), = route.body[0].items()
         return f"PUT txn {what} {operation['Verb']}"

@@ -54,7 +54,7 @@ def masked(value, ordered, key=""):
 
 
 def label(row):
-    """Returns what tells an element of a list from the others."""
+    """Returns the fields that identify an element of a list."""
     if not isinstance(row, dict):
         return str(row)
     keys = "CheckID Name Node AccessorID AuthMethod ID ServiceID Service WAN".split()
