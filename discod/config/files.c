@@ -236,15 +236,45 @@ sources_skipped(const struct strs *paths, enum syntax syntax, struct strs *files
 			strs_add(files, paths->item[i]);
 }
 
+/*
+ * Returns true if the paths name a file and all the others in its directory.  A
+ * shell's wildcard does that, and also matches certificates and consul.env.
+ */
+static bool
+is_from_wildcard(const char *file, const struct strs *paths)
+{
+	const char *slash = strrchr(file, '/');
+	size_t len = slash == NULL ? 0 : (size_t)(slash - file) + 1;
+	char *dir = xstrndup(file, len);
+	struct dirent **list = NULL;
+	int n = scandir(*dir == '\0' ? "." : dir, &list, not_hidden, NULL);
+	bool all = n > 1;
+	char *path;
+
+	for (int i = 0; i < n; i++) {
+		xasprintf(&path, "%s%s", dir, list[i]->d_name);
+		all = all && strs_has(paths, path);
+		free(path);
+		free(list[i]);
+	}
+	free(list);
+	free(dir);
+	return all;
+}
+
 void
-sources_check_skipped(const struct strs *files, struct problems *p)
+sources_check_skipped(const struct strs *files, const struct strs *paths,
+    struct problems *p)
 {
 	struct sources parsed = { 0 };
 
 	for (size_t i = 0; i < files->n; i++) {
 		const char *path = files->item[i];
-		char *text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
+		char *text;
 
+		if (is_from_wildcard(path, paths))
+			continue;
+		text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
 		if (text == NULL)
 			problem(p, path, "cannot read the file: %s",
 			    strerror(errno));

@@ -3,6 +3,7 @@
  */
 #include "discod/config/renamed.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 
 #include "common/base/util.h"
@@ -115,24 +116,51 @@ fall_back(struct config *c, const struct config_env *env, char *errors[KEY_MAX])
 	}
 }
 
-/* Consul 1.12 lets these two keys turn off what verify_incoming turns on. */
-static void
-warn_of_exemptions(const struct values *v, struct strs *warnings)
+static void __attribute__((format(printf, 3, 4)))
+report_ignored(struct config *c, const char *where, const char *fmt, ...)
 {
+	va_list	 ap;
+	char	*text;
+
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	warning(&c->warnings, where, "%s", text);
+	strmap_put(&c->ignored, where, text);
+	free(text);
+}
+
+/* Reports a key that turns verification off in Consul 1.12, but not here. */
+static void
+report_no_exemption(struct config *c, enum key key, enum key in_block)
+{
+	const struct values	*v = c->values;
+
+	if (v_set(v, key) && !v_bool(v, key) && !v_set(v, in_block))
+		report_ignored(c, v_where(v, key), "%s is ignored, because "
+		    "verify_incoming is true; remove it, or rename it to %s to "
+		    "accept callers without a certificate",
+		    config_keys[key].path, config_keys[in_block].path);
+}
+
+static void
+report_exemptions(struct config *c)
+{
+	const struct values	*v = c->values;
+	bool			 https = v_num(v, KEY_PORT_HTTPS) > 0;
+
 	if (!v_bool(v, KEY_VERIFY_IN) ||
 	    !consul_version_has(v_str(v, KEY_VERSION), CONSUL_HTTPS_EXEMPTION))
 		return;
-	if (tls_exempts_https(v) && v_num(v, KEY_PORT_HTTPS) > 0)
-		warning(warnings, v_where(v, KEY_VERIFY_IN_HTTPS),
-		    "verify_incoming is ignored for HTTPS, which needs no client "
-		    "certificate because verify_incoming_https is false; remove "
-		    "that key, or rename it to tls.https.verify_incoming");
-	if (v_set(v, KEY_VERIFY_IN_RPC) && !v_bool(v, KEY_VERIFY_IN_RPC) &&
-	    !v_set(v, KEY_RPC_IN))
-		warning(warnings, v_where(v, KEY_VERIFY_IN_RPC),
-		    "verify_incoming_rpc is ignored, because verify_incoming is "
-		    "true; remove it, or rename it to "
-		    "tls.internal_rpc.verify_incoming");
+	if (https && tls_exempts_https(v))
+		report_ignored(c, v_where(v, KEY_VERIFY_IN), "verify_incoming "
+		    "is ignored for HTTPS, which needs no client certificate "
+		    "because verify_incoming_https is false at %s; remove that "
+		    "key, or rename it to tls.https.verify_incoming",
+		    v_where(v, KEY_VERIFY_IN_HTTPS));
+	else if (https)
+		report_no_exemption(c, KEY_VERIFY_IN_HTTPS, KEY_HTTPS_IN);
+	report_no_exemption(c, KEY_VERIFY_IN_RPC, KEY_RPC_IN);
 }
 
 void
@@ -145,16 +173,16 @@ renamed_settle(struct config *c, const struct config_env *env)
 		const struct value	*v = &c->values->v[key];
 
 		if (errors[key] != NULL)
-			warning(&c->warnings, v->ignored->where, "%s is ignored "
-			    "in favor of %s, because the agent could not start "
+			report_ignored(c, v->ignored->where, "%s is ignored in "
+			    "favor of %s, because the agent could not start "
 			    "with it: %s", name_of(key, v->ignored),
 			    name_of(key, v), errors[key]);
 		else if (has_conflict(v))
-			warning(&c->warnings, v->ignored->where, "%s is ignored, "
+			report_ignored(c, v->ignored->where, "%s is ignored, "
 			    "because %s has another value at %s; remove one of "
 			    "them", name_of(key, v->ignored), name_of(key, v),
 			    v->where);
 		free(errors[key]);
 	}
-	warn_of_exemptions(c->values, &c->warnings);
+	report_exemptions(c);
 }

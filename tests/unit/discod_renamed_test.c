@@ -270,6 +270,11 @@ START_TEST(https_can_be_exempt_from_version_1_12)
 		{ "1.12.0", "\"verify_incoming_https\": false", false },
 		{ "1.12.0", "\"verify_incoming_https\": null", true },
 		{ "1.12.0", "\"verify_incoming_rpc\": false", true },
+		/* discod -n of disco 1.0.0 printed one of these two. */
+		{ "1.12.0", "\"verify_incoming_rpc\": false, "
+		  "\"verify_incoming_https\": false", true },
+		{ "1.12.0", "\"verify_incoming_rpc\": true, "
+		  "\"verify_incoming_https\": false", true },
 		{ "1.12.0", "\"tls\": {\"https\": {\"verify_incoming\": true}}, "
 		  "\"verify_incoming_https\": false", true }
 	};
