@@ -19,8 +19,8 @@
 
 #define SMALL_BYTES	8192	/* Such a file is always rewritten. */
 #define ENTRIES_MAX	512	/* A start copies the text once for each. */
-#define ENTRY_PART	4	/* A larger part of the text is no small change. */
-#define GROWTH_MAX	2	/* The journal can make the text this much longer. */
+#define ENTRY_PART	4	/* An entry is below this part of the text. */
+#define GROWTH_MAX	2	/* A journal can at most double the text. */
 #define FILE_MODE	0600
 
 struct contents {

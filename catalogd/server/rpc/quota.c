@@ -337,11 +337,12 @@ quota_session(struct server *srv, const struct session *x, struct reply *r)
 
 	if (is_exempt(r))
 		return true;
-	return size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r) &&
-	    (quota_reserve(srv, USE_NODE_SESSIONS, STORE_USE_SESSIONS, x->node,
+	if (!size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r))
+		return false;
+	return quota_reserve(srv, USE_NODE_SESSIONS, STORE_USE_SESSIONS, x->node,
 	    store_use_session_owner(x, &o), store_use_session_weight(x)) ||
 	    node_is_full(x->node, "sessions", quota_max(srv, USE_NODE_SESSIONS),
-	    r));
+	    r);
 }
 
 /* Returns true if the query counts toward the quota of its session. */
