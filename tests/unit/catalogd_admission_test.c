@@ -167,10 +167,10 @@ START_TEST(what_the_catalog_has_is_admitted)
 	load_file(a, PROBED("web"));
 	row->id = xstrdup("s");
 	row->service = xstrdup("db");
-	sync_compare(a, &remote, &checks);
+	sync_compare(a, &remote, &checks, UINT64_MAX);
 	ck_assert(is_withheld(a, "s"));
 	str_set(&row->service, "web");
-	sync_compare(a, &remote, &checks);
+	sync_compare(a, &remote, &checks, UINT64_MAX);
 	ck_assert(!is_withheld(a, "s"));
 	schema_clear(&node_service_list_schema, &remote);
 	end(a);
@@ -330,7 +330,7 @@ START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
 	servers_say(a, RIGHTS_KNOWN, none);
 	/* A row proves nothing, so the servers must authorize it again. */
 	rows.item = &agent_check_find(a, "service:s")->chk;
-	sync_compare(a, &remote, &rows);
+	sync_compare(a, &remote, &rows, UINT64_MAX);
 	ck_assert(!agent_check_find(a, "service:s")->in_sync);
 	expect(&e, "");
 	servers_say(a, RIGHTS_KNOWN, all);
