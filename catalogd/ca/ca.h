@@ -59,6 +59,7 @@ struct ca_request {
 	struct strs	 dns, ip;	/* without the loopback names */
 	bool		 loopback;	/* it has a loopback name */
 	void		*csr;		/* libcrypto's */
+	char		*verified;	/* its text, once that is verified */
 };
 
 /*

@@ -366,6 +366,26 @@ read_pem(const char *pem)
 	return req;
 }
 
+/*
+ * The verified request that was cleared last.  A call reads its request to
+ * authorize, to admit and to sign it, and libcrypto cannot share one.
+ */
+static struct {
+	X509_REQ	*csr;
+	char		*text;
+} spare;
+
+static bool
+take_spare(const char *pem, struct ca_request *r)
+{
+	if (spare.csr == NULL || !str_equal(pem, spare.text))
+		return false;
+	r->csr = spare.csr;
+	r->verified = spare.text;
+	memset(&spare, 0, sizeof(spare));
+	return true;
+}
+
 /* Parses a request and verifies its signature.  Returns NULL or the reason. */
 static const char *
 read_signed(const char *pem, struct ca_request *r)
@@ -374,6 +394,8 @@ read_signed(const char *pem, struct ca_request *r)
 	const char	*why = NULL;
 
 	memset(r, 0, sizeof(*r));
+	if (take_spare(pem, r))
+		return NULL;
 	if (strlen(str_or(pem, "")) > PEM_MAX)
 		why = "the CSR is too long";
 	else if (str_empty(pem) || strstr(pem, "-----BEGIN ") == NULL)
@@ -385,6 +407,8 @@ read_signed(const char *pem, struct ca_request *r)
 		    "key of 2048 to 8192 bits";
 	else if (X509_REQ_verify(r->csr, key) != 1)
 		why = "the CSR is not signed with its own key";
+	else
+		r->verified = xstrdup(pem);
 	ERR_clear_error();
 	return why;
 }
@@ -448,6 +472,12 @@ ca_request_clear(struct ca_request *r)
 	identity_clear(&r->id);
 	strs_clear(&r->dns);
 	strs_clear(&r->ip);
-	X509_REQ_free(r->csr);
+	if (r->verified != NULL) {
+		X509_REQ_free(spare.csr);
+		free(spare.text);
+		spare.csr = r->csr;
+		spare.text = r->verified;
+	} else
+		X509_REQ_free(r->csr);
 	memset(r, 0, sizeof(*r));
 }
