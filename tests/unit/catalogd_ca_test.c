@@ -223,11 +223,14 @@ START_TEST(requests_that_are_refused)
 	ck_assert_int_eq(ca_request_read("", &r, err, sizeof(err)), -1);
 	ck_assert_str_eq(err, "no PEM-encoded data found");
 
-	/* A signature by another key. */
+	/* A signature by another key fails every time, after a valid one too. */
 	csr = certs_request("URI:spiffe://x/agent/client/dc/dc1/id/a");
+	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
+	ca_request_clear(&r);
 	p = strstr(csr, "\n-----END") - 12;
 	*p = *p == 'A' ? 'B' : 'A';
-	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), -1);
+	for (int i = 0; i < 2; i++)
+		ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), -1);
 	free(csr);
 }
 END_TEST
