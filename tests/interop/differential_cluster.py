@@ -33,6 +33,7 @@ LOCAL_KINDS = ("service", "check")
 SEED = os.environ["SEED"]
 SAMPLE = float(os.environ.get("SAMPLE", 2))
 ONLY = os.environ.get("ONLY", "")
+POLICY = os.environ.get("POLICY", "deny")
 # The pauses before the attempts at a case, in seconds.
 PAUSES = (0, 0.2, 1, 3)
 IDLE_S = 0.5
@@ -379,7 +380,7 @@ class Comparison:
             return {(name, "error"): f"{name} {case[1:]}: {error!r}"}
         found = {}
         for (suffix, a), (_, b) in zip(theirs, ours):
-            full = "%s%s [%s]" % (name, suffix, " ".join(word or "plain" for word in case[1:]))
+            full = f"{name}{suffix} {POLICY} [{' '.join(word or 'plain' for word in case[1:])}]"
             lines = differences(name + suffix, a, b)
             with self.lock:
                 self.responses += 1
@@ -488,8 +489,9 @@ def main():
     run.phase("reads with failed checks", Cluster.read,
               combine(health, [*TOKENS, *PARTIAL], AGENTS, [""], ["sick"]))
     run.on_both(Cluster.set_health, True)
-    # The other routes have no object, shuffle their rows, or list objects of other cases.
-    watched = [r for r in watched if r.kind != "-" and not re.search("execute|near=", r.request)]
+    # The other routes do not show the object, or show those of other cases too.
+    watched = [r for r in watched
+               if r.kind != "-" and not re.search("execute|near=|query/by-", r.request)]
     run.phase("blocking queries that a deletion ends", Cluster.wake,
               combine(watched, ["admin"], AGENTS, WATCH_MODES, ["exists"]), 16)
     run.phase("writes", Cluster.write, writes(table.WRITES, True), 16)
@@ -505,7 +507,8 @@ def main():
     run.phase("writes to agents and the cluster", Cluster.write,
               writes(table.ADMINISTRATION, False), 1)
     driver.shell("no_daemon_ended")
-    if SAMPLE == 100 and not ONLY:
+    # If the default policy allows them, the first token already causes each departure.
+    if SAMPLE == 100 and POLICY == "deny" and not ONLY:
         departures(run)
         for row in run.accepted.rows:
             if row[3] == 0:
