@@ -7,6 +7,8 @@
  *
  * Who comes without being known gets nothing else from it but the reason.
  */
+#include <sys/param.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +24,8 @@
 #include "common/types/errors.h"
 
 #define NODE_MAX	256
+#define NAME_DOT	'\001'		/* marks a dot of the node's name */
+#define BLANKS		" \t\r\n"	/* as in common/filter/parse.c */
 
 static bool
 offer_read(const struct conf_catalog *conf, struct auto_config_offer *o)
@@ -33,17 +37,62 @@ offer_read(const struct conf_catalog *conf, struct auto_config_offer *o)
 
 /* ---- assertions ---- */
 
+/* Returns the length of the string, word or blank that begins an expression. */
+static size_t
+word_length(const char *s)
+{
+	const char *end;
+
+	if (*s != '"' && *s != '`')
+		return MAX(1, strcspn(s, BLANKS "\"`"));
+	end = strchr(s + 1, *s);
+	return end != NULL ? (size_t)(end + 1 - s) : strlen(s);
+}
+
+/*
+ * Returns a new expression in which each NAME_DOT stands for a dot and for
+ * nothing else.  In the operand of "matches", a plain dot would let a token for
+ * "web1" enroll as "w.b1".
+ */
+static char *
+restore_dots(const char *s)
+{
+	static const char operator[] = "matches";
+	bool is_pattern = false;
+	struct wbuf w;
+	size_t n;
+
+	wb_init(&w, 0);
+	for (; *s != '\0'; s += n) {
+		n = word_length(s);
+		for (size_t i = 0; i < n; i++)
+			if (s[i] == NAME_DOT)
+				wb_printf(&w, "%s", is_pattern ? "[.]" : ".");
+			else
+				wb_u8(&w, (uint8_t)s[i]);
+		if (strchr(BLANKS, *s) == NULL)
+			is_pattern = n == strlen(operator) &&
+			    strncmp(s, operator, n) == 0;
+	}
+	return wb_detach_str(&w);
+}
+
 /* With the names of the request in it; NULL: why not. */
 static char *
 fill(const char *text, const char *node, char **why)
 {
 	struct strmap names = { 0 };
-	char *filled;
+	char *name = xstrdup(node), *dot, *marked, *filled;
 
-	strmap_put(&names, "node", node);
+	while ((dot = strchr(name, '.')) != NULL)
+		*dot = NAME_DOT;
+	strmap_put(&names, "node", name);
 	strmap_put(&names, "segment", "");
-	filled = binding_fill(str_or(text, ""), &names, why);
+	marked = binding_fill(str_or(text, ""), &names, why);
+	filled = marked != NULL ? restore_dots(marked) : NULL;
 	strmap_clear(&names);
+	free(marked);
+	free(name);
 	return filled;
 }
 
