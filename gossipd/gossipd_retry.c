@@ -4,7 +4,7 @@
  * server brings into the WAN pool (gossip.md 11.1).
  *
  *	start_join	once; if nobody is reached the suite does not start.
- *			With CONSUL_JOIN_RETRIES, retry_join then takes over
+ *			retry_join can take over: see start_join_may_retry()
  *	retry_join	until somebody is reached, or retry_max times; without
  *			that limit if the suite was up already.  Lists often
  *			name this node, too, which does not count.  On a client
@@ -435,6 +435,19 @@ start_join_list(const struct pool *p)
 }
 
 /*
+ * Returns true if the agent can start although start_join has reached nobody.
+ * A server that would create a log must not, because the cluster that it was
+ * told to join may only be unreachable.
+ */
+static bool
+start_join_may_retry(const struct pool *p)
+{
+	return consul_version_has(p->g->agent.version, CONSUL_JOIN_RETRIES) &&
+	    (p->wan ||
+	    (!founding_is_pending(p->g) && !founding_is_restore(p->g)));
+}
+
+/*
  * Leaves the addresses of start_join to retry_join.  If that has none of its
  * own, the attempt that has just ended counts as its first.
  */
@@ -465,8 +478,7 @@ start_join_done(struct pool *p, unsigned joined, unsigned others,
 	first_join_ended(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
-	if (others == 0 &&
-	    consul_version_has(p->g->agent.version, CONSUL_JOIN_RETRIES))
+	if (others == 0 && start_join_may_retry(p))
 		start_join_retry(p, joined, text);
 	else if (joined > 0)
 		log_info("%s: reached %u", what, joined);
