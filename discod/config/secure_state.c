@@ -99,8 +99,8 @@ static void
 put_all(struct values *v, const char *dir, const struct secure_state *s,
     const char *where, struct problems *p)
 {
-	bool		 alone = !v_set(v, KEY_RETRY_JOIN) &&
-			    !v_set(v, KEY_START_JOIN);
+	bool		 alone = v->v[KEY_RETRY_JOIN].list.n == 0 &&
+			    v->v[KEY_START_JOIN].list.n == 0;
 	/* After a promotion, the former primary is gone. */
 	bool		 seeks_primary = !v_set(v, KEY_RETRY_JOIN_WAN) &&
 			    !v_set(v, KEY_START_JOIN_WAN) &&
