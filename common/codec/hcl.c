@@ -74,19 +74,23 @@ is_block_or_list(const struct json *j)
 	return j->type == JSON_OBJECT || j->type == JSON_ARRAY;
 }
 
-/* Moves the items of a list to the end of another, and frees the list. */
-static void
+/* Moves the items of a list to another, frees it, and returns their number. */
+static size_t
 append_items(struct json *to, struct json *list)
 {
-	if (list->child != NULL) {
+	size_t	 n = 0;
+
+	for (; list->child != NULL; list->child = list->child->next, n++)
 		append(to, list->child);
-		to->last = list->last;
-	}
-	list->child = list->last = NULL;
+	list->last = NULL;
 	json_free(list);
+	return n;
 }
 
-/* Takes key and value.  A second block or list makes one list of both. */
+/*
+ * Takes key and value.  A second block or list makes one list of both, whose
+ * `truth` says whether it ends in blocks.  hcl.h describes its `len`.
+ */
 static void
 put_member(struct json *obj, char *key, struct json *val)
 {
@@ -113,11 +117,16 @@ put_member(struct json *obj, char *key, struct json *val)
 		first->next = NULL;
 		old->type = JSON_ARRAY;
 		old->child = old->last = first;
+		old->len = 1;
 	}
-	if (val->type == JSON_ARRAY)
-		append_items(old, val);
-	else
+	if (val->type == JSON_ARRAY) {
+		old->len = append_items(old, val);
+		old->truth = false;
+	} else {
 		append(old, val);
+		old->len = old->truth ? old->len + 1 : 1;
+		old->truth = true;
+	}
 }
 
 /* ---- conversion ---- */

@@ -12,9 +12,11 @@
 /*
  * NULL on error, with one line in err ("line 3, column 7: ...").  A block is
  * an object.  The blocks and lists of a repeated key become one list; of any
- * other value the last one counts.  `truth` marks an object that a list may be
- * meant by (hcl_as_lists()).  A text that begins with { is JSON.  Bounds are
- * those of json_parse().
+ * other value the last one counts.  The `len` of such a list counts the items
+ * of its last part, which is one list or a run of blocks.
+ *
+ * `truth` marks an object that a list may be meant by (hcl_as_lists()).  A text
+ * that begins with { is JSON.  Bounds are those of json_parse().
  */
 struct json *hcl_parse(const char *text, size_t len, char *err, size_t errlen);
 

@@ -37,11 +37,28 @@ write_whole(struct json *j)
 	json_set_str(j, text);
 }
 
+/* Undoes the joining of a repeated key whose last part is one item: hcl.h. */
+static void
+keep_last_part(struct json *j)
+{
+	struct json	*first;
+
+	if (j->type != JSON_ARRAY || j->len != 1)
+		return;
+	while ((first = j->child) != j->last) {
+		j->child = first->next;
+		first->next = NULL;
+		json_free(first);
+	}
+}
+
 void
 loose_value(struct json *j, enum json_type wanted)
 {
-	if (wanted != JSON_ARRAY)
+	if (wanted != JSON_ARRAY) {
+		keep_last_part(j);
 		json_only(j);
+	}
 	json_retype(j, wanted);
 	if (wanted == JSON_NUMBER && j->type == JSON_NUMBER)
 		write_whole(j);

@@ -12,8 +12,9 @@
 #include "common/codec/json.h"
 
 /*
- * Unless a list is wanted, a list of one item becomes that item.  A whole
- * number such as 8080.0 or 8e3 is written in digits.  See also json_retype().
+ * Unless a list is wanted, a list of one item becomes that item, and replaces
+ * an earlier setting in the same HCL text.  A whole number such as 8080.0 or
+ * 8e3 is written in digits.  See also json_retype().
  */
 void loose_value(struct json *, enum json_type wanted);
 /*

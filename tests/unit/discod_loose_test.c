@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/codec/hcl.h"
 #include "tests/unit/discod_config_got.h"
 
 /* An empty list grants no more than any other value of these keys. */
@@ -139,10 +140,74 @@ START_TEST(a_watch_takes_lists_of_one)
 }
 END_TEST
 
+/* Returns how many problems the HCL text has. */
+static size_t
+read_hcl(const char *text, struct got *g, struct defs *d)
+{
+	char		 err[256];
+	struct json	*tree = hcl_parse(text, strlen(text), err, sizeof(err));
+
+	ck_assert_msg(tree != NULL, "%s: %s", text, err);
+	memset(g, 0, sizeof(*g));
+	memset(d, 0, sizeof(*d));
+	values_init(&g->v, false);
+	hcl_as_lists(tree, hcl_config_lists);
+	values_tree(&g->v, d, tree, "a.hcl", &g->c.warnings, &g->p);
+	json_free(tree);
+	return g->p.line.n;
+}
+
+START_TEST(the_last_list_of_one_wins_where_one_value_is_wanted)
+{
+	struct got	g;
+	struct defs	d;
+
+	ck_assert_uint_eq(read_hcl(
+	    "ports = [{ http = 1 }] ports { dns = 2 }\n"
+	    "node_name = [\"a\"] node_name = [\"b\"]\n"
+	    "service { name = \"a\" }\n"
+	    "service = [{ name = \"b\" tags = [\"c\"] tags = [\"d\"]\n"
+	    "  kind = \"connect-proxy\" port = 1 proxy {\n"
+	    "    destination_service_name = \"e\"\n"
+	    "    config = [{ f = 1 }] config { g = 1 }\n"
+	    "    upstreams { destination_name = \"h\" local_bind_port = 2\n"
+	    "      mesh_gateway = [{}] mesh_gateway {} } } }]", &g, &d), 0);
+	ck_assert(!v_set(&g.v, KEY_PORT_HTTP));
+	ck_assert_int_eq(v_num(&g.v, KEY_PORT_DNS), 2);
+	ck_assert_str_eq(v_str(&g.v, KEY_NODE_NAME), "b");
+	ck_assert_uint_eq(d.services.n, 1);
+	ck_assert_str_eq(d.services.item[0].name, "b");
+	ck_assert_uint_eq(d.services.item[0].tags.n, 2);
+	defs_clear(&d);
+	got_clear(&g);
+}
+END_TEST
+
+START_TEST(repeated_blocks_do_not_hide_each_other)
+{
+	static const char *const texts[] = {
+		"service { name = \"a\" } service { name = \"b\" }",
+		"ports {} ports {} ports {}",
+		"ports = [{}] ports {} ports {}",
+		"ports {} ports = [{}, {}]"
+	};
+	struct got	g;
+	struct defs	d;
+
+	for (size_t i = 0; i < NELEM(texts); i++) {
+		ck_assert_msg(read_hcl(texts[i], &g, &d) > 0, "%s", texts[i]);
+		defs_clear(&d);
+		got_clear(&g);
+	}
+}
+END_TEST
+
 UNIT_MAIN("discod_loose",
     no_blank_item_empties_a_restriction,
     other_lists_skip_blank_items,
     space_around_a_network_is_ignored,
     null_in_a_map_is_the_empty_string,
     a_nul_byte_is_named,
-    a_watch_takes_lists_of_one)
+    a_watch_takes_lists_of_one,
+    the_last_list_of_one_wins_where_one_value_is_wanted,
+    repeated_blocks_do_not_hide_each_other)
