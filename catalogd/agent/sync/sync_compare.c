@@ -85,6 +85,26 @@ same_name(const char *x, const char *y)
 	return strcmp(str_or(x, ""), str_or(y, "")) == 0;
 }
 
+/*
+ * Returns true if the row needs no write.  A repair leaves one with overridden
+ * tags to the periodic run.  If it took the tags, the next reload or repeated
+ * registration would at once set them back.
+ */
+static bool
+compare_service(struct agent *a, struct local_service *l,
+    struct node_service *r, uint64_t max_gen)
+{
+	if (l->svc.enable_tag_override && l->gen <= max_gen &&
+	    same_name(l->svc.service, r->service) &&
+	    agent_admits_tags(a, l, &r->tags)) {
+		if (max_gen != UINT64_MAX && l->untold.why == NULL &&
+		    !strs_equal(&l->svc.tags, &r->tags))
+			return true;
+		agent_service_tags(a, l, &r->tags);
+	}
+	return sync_service_same(&l->svc, r);
+}
+
 static void
 compare_services(struct agent *a, struct node_service_vec *remote,
     uint64_t max_gen)
@@ -115,17 +135,14 @@ compare_services(struct agent *a, struct node_service_vec *remote,
 		    same_name(l->svc.proxy.destination_service_name,
 		    r->proxy.destination_service_name))
 			admission_service_accepted(a, l);
-		if (l->svc.enable_tag_override && l->gen <= max_gen &&
-		    same_name(l->svc.service, r->service) &&
-		    agent_admits_tags(a, l, &r->tags))
-			agent_service_tags(a, l, &r->tags);
-		agent_service_synced(a, l, sync_service_same(&l->svc, r));
+		agent_service_synced(a, l, compare_service(a, l, r, max_gen));
 	}
 }
 
 static void
 compare_checks(struct agent *a, struct health_check_vec *remote)
 {
+	struct local_service	*s;
 	struct local_check	*l, key;
 	struct health_check	*r;
 	size_t			 i;
@@ -154,6 +171,12 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 		if (same_name(l->chk.service_name, r->service_name) &&
 		    !l->inherited)
 			admission_check_accepted(a, l);
+		/* The row has its service's tags, which may be overridden. */
+		s = agent_service_find(a, l->chk.service_id);
+		if (s != NULL && s->svc.enable_tag_override && s->in_sync) {
+			strs_clear(&r->service_tags);
+			strs_copy(&r->service_tags, &l->chk.service_tags);
+		}
 		agent_check_synced(a, l, sync_check_same(l, r) &&
 		    !agent_check_withheld(l));
 	}

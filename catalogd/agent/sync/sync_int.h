@@ -71,7 +71,8 @@ void sync_sent_clear(struct sync *);
 
 /*
  * Marks what is in sync, and what the servers have too much.  Both lists may be
- * altered.  A service that has changed after max_gen keeps its own tags.
+ * altered.  A repair sets max_gen, which is otherwise UINT64_MAX.  A service
+ * that has changed after max_gen keeps its own tags.
  */
 void sync_compare(struct agent *, struct node_service_list *,
     struct health_check_vec *, uint64_t max_gen);
