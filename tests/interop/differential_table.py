@@ -316,10 +316,10 @@ def a_proxy(rng):
                          mesh_gateway=({"mode": "local"}, {}))} for _ in range(rng.randrange(4))]
 
     def paths():
-        return {"paths": [{"path": rng.choice(("/a", "/b", "")), "listener_port": rng.choice((21500, 21501, 0)),
-                           "local_path_port": 80, "protocol": rng.choice(("http", "http2", "x"))} for _ in range(rng.randrange(3))]}
-    # Consul 1.8.7 refuses a repeated path.  disco accepts it, which net/consul-version checks.
-    paths["paths"] = list({p["path"]: p for p in paths["paths"]}.values())
+        drawn = [{"path": rng.choice(("/a", "/b", "")), "listener_port": rng.choice((21500, 21501, 0)),
+                  "local_path_port": 80, "protocol": rng.choice(("http", "http2", "x"))} for _ in range(rng.randrange(3))]
+        # Consul 1.8.7 refuses a repeated path.  disco accepts it, which net/consul-version checks.
+        return {"paths": list({p["path"]: p for p in drawn}.values())}
     return maybe(rng, 6, destination_service_name=("web", "web", "web", ""), destination_service_id=("web1",),
                  local_service_address=("127.0.0.1",), local_service_port=(80, 0), upstreams=(upstreams,), expose=(paths,),
                  config=({"x": 1, "y": {"z": [1, "two", True]}}, {}), mesh_gateway=({"mode": "remote"},))
