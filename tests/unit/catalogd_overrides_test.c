@@ -13,8 +13,8 @@
 static const char *const services[] = {
 	"{\"Name\":\"a\",\"Port\":1,\"Checks\":[" TTL "," TTL "]}",
 	"{\"Name\":\"b\",\"Port\":2,\"Connect\":{\"SidecarService\":{}}}",
-	"{\"Name\":\"c\",\"Port\":3,\"Connect\":{\"SidecarService\":{}},"
-	"\"Tags\":[\"replica\"],\"EnableTagOverride\":true}"
+	("{\"Name\":\"c\",\"Port\":3,\"Connect\":{\"SidecarService\":{}},"
+	"\"Tags\":[\"replica\"],\"EnableTagOverride\":true}")
 };
 static const char *const checks[] = {
 	"{\"Name\":\"node\",\"TTL\":\"1h\"}",
