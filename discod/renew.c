@@ -317,7 +317,9 @@ suite_watch_expiry(struct parent *p)
 		p->clock_poll = ev_timer_new(p->ev, on_clock_poll, p);
 		p->clock_base_s = clock_base_s();
 	}
-	schedule_clock_poll(p);
+	/* Frequent reloads must not postpone the poll. */
+	if (!ev_timer_pending(p->clock_poll) || config_has_lapsed(&p->cfg))
+		schedule_clock_poll(p);
 	/* What has expired is among the warnings of the configuration. */
 	log_expiring(p, false);
 	ev_timer_set(p->expiry, DAY_MS);
