@@ -56,8 +56,10 @@ start_caller() {
 	esac
 	rm -f "$pipe.in" "$pipe.out"
 	mkfifo "$pipe.in" "$pipe.out"
+	# The pipes are opened before the fork, because one that nobody holds discards its input.
 	# The empty environment names no proxy.
-	on "$1" env -i PATH="$PATH" "${command[@]}" "$4" <>"$pipe.in" 1<>"$pipe.out" 2>>"$T/$1/callers.log" &
+	{ on "$1" env -i PATH="$PATH" "${command[@]}" "$4" <&0 & } \
+	    <>"$pipe.in" 1<>"$pipe.out" 2>>"$T/$1/callers.log"
 	disown
 }
 
