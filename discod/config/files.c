@@ -272,7 +272,11 @@ sources_check_skipped(const struct strs *files, const struct strs *paths,
 		const char *path = files->item[i];
 		char *text;
 
-		if (is_from_wildcard(path, paths))
+		if (is_from_wildcard(path, paths) ||
+		    has_suffix(path, ".pem", true) ||
+		    has_suffix(path, ".crt", true) ||
+		    has_suffix(path, ".key", true) ||
+		    has_suffix(path, ".env", true))
 			continue;
 		text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
 		if (text == NULL)
