@@ -289,6 +289,33 @@ on_answer(struct watcher *w, const struct answer *ans)
 	return 0;
 }
 
+/*
+ * Reports an empty result that a missing permission has caused, and returns
+ * true.  A token may cover only part of a list, so a list counts only if no
+ * token was given.  A caller with agent:read has always got such a result.
+ */
+static bool
+refuse_hidden(struct ctl *c, const struct watch *p, const struct json *result)
+{
+	const char	*name = str_or(p->name, "");
+	const char	*resource = p->type == WATCH_KEYPREFIX ? "key" :
+			    p->type == WATCH_NODES ? "node" : "service";
+	bool		 named = *name != '\0' && (p->type == WATCH_SERVICE ||
+			    p->type == WATCH_CHECKS);
+	bool		 list = p->type == WATCH_KEYPREFIX ||
+			    p->type == WATCH_SERVICES || p->type == WATCH_NODES;
+
+	name += strspn(name, "/");
+	if ((result != NULL && result->child != NULL) ||
+	    !(named || (list && !token_given(&c->target))) ||
+	    permission_test(c, SCOPE_SERVERS, resource, "read", name) !=
+	    PERMISSION_DENIED || agent_there(c) == 0)
+		return false;
+	fprintf(stderr, "The watch needs a token with %s:read on \"%s\".\n",
+	    resource, name);
+	return true;
+}
+
 static int
 ask(struct watcher *w, struct answer *ans)
 {
@@ -305,6 +332,11 @@ ask(struct watcher *w, struct answer *ans)
 		what = xstrdup("Error querying Consul agent");
 	/* A key that is not there is an answer. */
 	rc = request_bytes(w->c, "GET", path, NULL, 0, what, ans);
+	if (rc != -1 && !w->plan && !w->told &&
+	    refuse_hidden(w->c, &w->watch, ans->json)) {
+		answer_free(ans);
+		rc = -1;
+	}
 	report(w, rc == -1 ? WATCH_QUERY_FAILED : WATCH_QUERY_WORKED, 0);
 	free(what);
 	free(path);
