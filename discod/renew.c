@@ -69,8 +69,10 @@ bool
 secure_renewed(struct parent *p, int status)
 {
 	p->renewing = 0;
-	if (status == 0)
+	if (status == 0) {
 		log_info("keys and certificates have been renewed");
+		ev_timer_set(p->expiry, DAY_MS);
+	}
 	return status == 0;
 }
 
@@ -85,7 +87,7 @@ secure_renew(struct parent *p)
 	if (!p->cfg.secured ||
 	    !secure_cert_is_old(&pv, ev_wall_ns() / NS_PER_S))
 		return;
-	/* The refresh after a successful renewal cancels this retry. */
+	/* A successful renewal cancels this retry. */
 	ev_timer_set(p->expiry, RENEW_AGAIN_MS);
 	if (p->renewing == 0 && errand_aside(p))
 		_exit(secure_renew_cert(&pv, &as_ever));
@@ -316,12 +318,12 @@ suite_watch_expiry(struct parent *p)
 		p->expiry = ev_timer_new(p->ev, on_expiry_timer, p);
 		p->clock_poll = ev_timer_new(p->ev, on_clock_poll, p);
 		p->clock_base_s = clock_base_s();
+		ev_timer_set(p->expiry, DAY_MS);
 	}
 	/* Frequent reloads must not postpone the poll. */
 	if (!ev_timer_pending(p->clock_poll) || config_has_lapsed(&p->cfg))
 		schedule_clock_poll(p);
 	/* What has expired is among the warnings of the configuration. */
 	log_expiring(p, false);
-	ev_timer_set(p->expiry, DAY_MS);
 	auto_config_follow(p);
 }
