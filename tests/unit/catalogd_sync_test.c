@@ -644,6 +644,37 @@ START_TEST(a_failed_repair_is_retried_and_delays_no_change)
 }
 END_TEST
 
+/* Only the periodic run takes the tags that the catalog has overridden. */
+START_TEST(repairs_do_not_postpone_the_periodic_run)
+{
+	struct bench	b;
+	struct held	h;
+	uint64_t	due;
+
+	setup(&b);
+	held_node(&h, &b);
+	full(&b, &h);
+	due = sync_run(b.s, b.now);
+	while ((b.now += 10 * SEC) < due - 10 * SEC) {
+		sync_repair(b.s);
+		sync_run(b.s, b.now);
+		answer_repair(&b, &h);
+		ck_assert_uint_eq(sync_run(b.s, b.now), due);
+	}
+	/* Neither does a repair whose write fails. */
+	held_clear(&h);
+	memset(&h, 0, sizeof(h));
+	sync_repair(b.s);
+	sync_run(b.s, b.now = due - 1);
+	answer_repair(&b, &h);
+	called(&b, "Catalog.Register");
+	sync_answer(b.s, "No cluster leader", NULL, 0, b.now);
+	ck_assert_uint_eq(sync_run(b.s, b.now), due);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 static void
 register_tag(struct bench *b, const char *tag)
 {
@@ -1630,6 +1661,7 @@ UNIT_MAIN("catalogd_sync",
     what_concerns_the_node_has_the_agents_token,
     many_repairs_share_a_few_reads_and_the_last_is_not_lost,
     a_failed_repair_is_retried_and_delays_no_change,
+    repairs_do_not_postpone_the_periodic_run,
     a_repair_does_not_undo_the_tags_of_a_registration,
     runs_every_one_to_two_minutes,
     large_clusters_spread_out,

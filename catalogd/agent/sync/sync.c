@@ -150,7 +150,7 @@ sync_done(struct sync *s, uint64_t now)
 	s->phase = IDLE;
 	sync_sent_clear(s);
 	value_clear(K_BYTES, NULL, &s->services);
-	if (s->full)
+	if (s->full && !s->repairing)
 		s->full_at = now + INTERVAL_MS + sync_stagger(s, INTERVAL_MS);
 	s->full = false;
 	if (s->again)
@@ -180,7 +180,7 @@ sync_failed(struct sync *s, const char *error, uint64_t now)
 	else if (repair_unread) {
 		s->repair = true;
 		s->repair_at = at;
-	} else if (s->full || at < s->full_at)
+	} else if ((s->full && !s->repairing) || at < s->full_at)
 		s->full_at = at;
 	s->full = s->again = false;
 }
