@@ -496,6 +496,10 @@ run_write(struct server_call *c, struct reply *r)
 		call_forget_request(c);
 		schema_clear(&query_head_schema, &c->head);
 		call_move(c, CALL_HELD);
+	} else if (r->absent && !c->confirmed && !replica_alone(srv->replica)) {
+		reply_clear(r);
+		c->confirm = replica_confirm(srv->replica);
+		call_move(c, CALL_CONFIRMING);
 	} else if (r->later != NULL)
 		call_postpone(c, r->later);
 	else if (r->error != NULL || entry.len == 0 ||
