@@ -205,6 +205,12 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 		if (f == NULL)
 			continue;
 		json_set_key(c, f->name);
+		/* The decoder would keep the last value, and lose a rule. */
+		if (rd->error == NULL && str_equal(rd->kind, KIND_INTENTIONS) &&
+		    (*path != '\0' || f->kind == K_LIST) &&
+		    json_get(j, f->name) != c)
+			xasprintf(&rd->error, DECODE_ERROR "'%s' is given more "
+			    "than once; write all rules in one flat list", here);
 		if (f->kind == K_ANY)
 			conform_any(rd->kind, c);
 		else

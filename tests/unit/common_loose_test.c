@@ -165,6 +165,36 @@ START_TEST(an_unset_variable_clears_no_list_or_flag)
 }
 END_TEST
 
+#define INTENTIONS(text) "Kind = \"service-intentions\" Name = \"db\" " text
+#define DENY		"{ Name = \"a\" Action = \"deny\" }"
+#define ALLOW		"{ Name = \"*\" Action = \"allow\" }"
+#define RULES(text)	INTENTIONS("Sources { Name = \"a\" " text " }")
+
+START_TEST(an_intention_loses_no_rule)
+{
+	static const struct row rows[] = {
+		{ INTENTIONS("Sources = [[" DENY ", " ALLOW "]]"), NULL },
+		{ INTENTIONS("Sources " DENY " sources " ALLOW), NULL },
+		{ RULES("Permissions = [[{ Action = \"deny\" }, "
+		    "{ Action = \"allow\" }]]"), NULL },
+		{ RULES("Permissions { HTTP { PathPrefix = \"/a\" } "
+		    "HTTP { PathPrefix = \"/b\" } }"), NULL },
+		{ RULES("Permissions { HTTP { Header = [[{ Name = \"a\" }, "
+		    "{ Name = \"b\" }]] } }"), NULL },
+		{ INTENTIONS("Sources = [[" DENY "], [" ALLOW "]]"),
+		  INTENTIONS("Sources = [" DENY ", " ALLOW "]") },
+		{ INTENTIONS("Sources = [" DENY "] Sources " ALLOW),
+		  INTENTIONS("Sources = [" DENY ", " ALLOW "]") },
+		{ RULES("Permissions { HTTP { PathPrefix = \"/a\" } "
+		    "HTTP { Methods = [\"GET\"] } }"),
+		  RULES("Permissions { HTTP { PathPrefix = \"/a\" "
+		    "Methods = [\"GET\"] } }") }
+	};
+
+	check_rows(decode_entry, rows, NELEM(rows));
+}
+END_TEST
+
 START_TEST(the_values_of_a_users_map_are_not_converted)
 {
 	char	*got = decode_entry(DEFAULTS("Config { Port = \"80\" }"));
@@ -178,4 +208,5 @@ UNIT_MAIN("common_loose",
     services_take_null_and_repeated_lists,
     entries_convert_between_types,
     an_unset_variable_clears_no_list_or_flag,
+    an_intention_loses_no_rule,
     the_values_of_a_users_map_are_not_converted)
