@@ -16,6 +16,7 @@
 #include "common/base/util.h"
 
 #define NUMBER_MAX 64	/* bytes of a number, with the NUL */
+#define EMPTY_PART ((size_t)-1)	/* the len of a joined list that ends in [] */
 
 /* The caller's buffer for the error message. */
 struct error {
@@ -120,7 +121,8 @@ put_member(struct json *obj, char *key, struct json *val)
 		old->len = 1;
 	}
 	if (val->type == JSON_ARRAY) {
-		old->len = append_items(old, val);
+		if ((old->len = append_items(old, val)) == 0)
+			old->len = EMPTY_PART;
 		old->truth = false;
 	} else {
 		append(old, val);
@@ -316,6 +318,27 @@ hcl_parse(const char *text, size_t len, char *err, size_t errlen)
 }
 
 /* ---- lists ---- */
+
+bool
+hcl_unjoin(struct json *j)
+{
+	struct json	*c;
+	size_t		 n = 0, keep = j->len == EMPTY_PART ? 0 : j->len;
+	bool		 changed = false;
+
+	for (c = j->child; c != NULL && j->len > 0; c = c->next)
+		n++;
+	for (; n > keep; n--, changed = true) {
+		c = j->child;
+		if ((j->child = c->next) == NULL)
+			j->last = NULL;
+		c->next = NULL;
+		json_free(c);
+	}
+	for (c = j->child; c != NULL; c = c->next)
+		changed |= hcl_unjoin(c);
+	return changed;
+}
 
 static void
 wrap(struct json *j)

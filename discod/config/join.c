@@ -112,8 +112,11 @@ check_list(const struct build *b, enum key key)
 			problem(b->p, where, "%s: \"%s\" has no program name, "
 			    "or an unclosed quote", path, list->item[i]);
 	}
+	if (list->n == 0 && b->v->v[key].skipped > 0)
+		warning(&b->c->warnings, where, "%s has only empty addresses, "
+		    "and is ignored", path);
 	for (i = 0; i < errors.n; i++)
-		if (fatal == list->n)
+		if (fatal == list->n + b->v->v[key].skipped)
 			problem(b->p, where, "%s: %s", path, errors.item[i]);
 		else
 			warning(&b->c->warnings, where, "%s: %s; this entry is "

@@ -66,6 +66,8 @@ service_joins(struct values *v)
 				strs_add(&to->list, from->list.item[j]);
 		if (to->where == NULL && from->where != NULL)
 			to->where = xstrdup(from->where);
+		to->skipped += from->skipped;
+		from->skipped = 0;
 		strs_clear(&from->list);
 	}
 }
