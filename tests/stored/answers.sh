@@ -39,3 +39,10 @@ has_probed() {
 	like "any(.ServiceID == \"$2\" and (.Output | test(\"10.0.0.3:1: .*checked by $1\")))" \
 	    http "$1" /v1/health/checks/shop
 }
+
+# In an archive with a journal, node1 has reserved these ports for services that are gone.
+JOURNALED_PORTS="18090 18091"
+CLAIMS=$T/node1/data/catalog/sidecar-claims
+
+# has_reserved PORT: does node1's record of claims, without its journal, reserve that port?
+has_reserved() { jq -e "any(.Ports.Claimants[].Uses[]?; .Address == \"127.0.0.1:$1\" and .Reserved)" "$CLAIMS"; }
