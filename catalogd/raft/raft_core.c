@@ -245,8 +245,12 @@ handle_update(struct rcore *c, const struct raft_update *u)
 	if ((u->flags & ((RAFT_UPDATE_CURRENT_TERM) |
 	    (RAFT_UPDATE_VOTED_FOR))) != 0)
 		rcore_meta_write(c);
-	if ((u->flags & (RAFT_UPDATE_ENTRIES)) != 0)
+	if ((u->flags & (RAFT_UPDATE_ENTRIES)) != 0) {
 		keep_entries(c, u);
+		/* This must see each membership before it is applied. */
+		if (c->core.state != RAFT_LEADER)
+			rcore_conf_settle(c);
+	}
 	if ((u->flags & (RAFT_UPDATE_MESSAGES)) != 0)
 		for (i = 0; i < u->messages.n; i++)
 			rcore_send_message(c, &u->messages.batch[i]);
@@ -289,10 +293,8 @@ rcore_step(struct rcore *c, struct raft_event *e)
 	}
 	handle_update(c, &u);
 	if (e->type == RAFT_RECEIVE &&
-	    (u.flags & (RAFT_UPDATE_ENTRIES)) != 0) {
+	    (u.flags & (RAFT_UPDATE_ENTRIES)) != 0)
 		c->kept = true;
-		rcore_conf_settle(c);
-	}
 }
 
 /* ---- life ---- */

@@ -1348,7 +1348,27 @@ START_TEST(replayed_entries_are_replaced_only_after_a_rescue)
 }
 END_TEST
 
+/* The message that replaces the last memberships may commit the one before. */
+START_TEST(rescued_server_keeps_the_last_membership_that_remains)
+{
+	struct log_entry e = command(3);
+	struct world w;
+
+	for (uint64_t commit = 1; commit <= 4; commit++) {
+		restart(&w, true);
+		append(&w, 2, 3, 3, 2, commit, &e, 1);
+		ck_assert_uint_eq(w.applied, commit);
+		ck_assert_uint_eq(rcore_nservers(w.c), 5);
+		append(&w, 2, 3, 4, 3, 4, NULL, 0);
+		ck_assert_uint_eq(rcore_nservers(w.c), 5);
+		ck_assert(!rcore_changing(w.c));
+		rcore_free(w.c);
+	}
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_core",
+    rescued_server_keeps_the_last_membership_that_remains,
     refused_pre_vote_names_the_higher_term,
     only_the_first_election_skips_terms,
     replayed_entries_are_replaced_only_after_a_rescue,
