@@ -368,6 +368,12 @@ control_note_failure(struct parent *p)
 	p->restart = c->was_running;
 }
 
+bool
+control_will_undo(const struct parent *p)
+{
+	return p->control->failed && p->control->change.data_dir != NULL;
+}
+
 static void
 report_failed_start(struct parent *p)
 {
@@ -379,7 +385,7 @@ report_failed_start(struct parent *p)
 	if (p->data_fd != -1)
 		close(p->data_fd);
 	p->data_fd = -1;
-	if (c->change.data_dir != NULL)
+	if (control_will_undo(p))
 		kept = membership_undo(&c->change);
 	if ((fd = take_request(c->run_dir, START_TIMEOUT_S, &q)) != -1) {
 		xasprintf(&text, "the agent did not start: %s%s%s",

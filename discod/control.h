@@ -31,6 +31,9 @@ enum control_next control_poll(struct parent *);
 /* Handles a start that has failed.  It sets p->restart if that is due. */
 void control_note_failure(struct parent *);
 
+/* Returns true if control_finish() will try to take a change back. */
+bool control_will_undo(const struct parent *);
+
 /*
  * Call it last, when no daemon runs.  After a failed start, it takes the change
  * back and reports p->failure.  If p->restart is set, it does not return.

@@ -435,7 +435,12 @@ membership_undo(const struct membership_change *change)
 	error = data_dir_lock(change->data_dir, &lock);
 	if (error == NULL && change->mark != NULL)
 		(void)file_remove(change->mark);
-	if (error == NULL && change->joined)
+	/*
+	 * The credentials go last.  Otherwise a crash could leave an agent
+	 * without ACLs that has the cluster's gossip key.
+	 */
+	if (error == NULL && change->joined &&
+	    (error = set_aside_abandon(change->data_dir, true)) == NULL)
 		error = enroll_suspend(change->data_dir);
 	if (error == NULL)
 		error = set_aside_undo(change->data_dir, change->moved_to);

@@ -40,6 +40,7 @@ struct move {
 	const char	*data_dir;
 	bool		 same_cluster;
 	bool		 keep_tokens;
+	bool		 keep_credentials;
 	char		*error;
 };
 
@@ -80,6 +81,13 @@ stays_in_catalog(const struct move *m, const char *name)
 }
 
 static bool
+stays_at_top(const struct move *m, const char *name)
+{
+	return (m->keep_tokens && strcmp(name, API_TOKENS_FILE) == 0) ||
+	    (m->keep_credentials && strcmp(name, "secure") == 0);
+}
+
+static bool
 move_catalog(struct move *m, int data, int aside)
 {
 	const char *name = dirs_name(PROC_CATALOGD);
@@ -115,8 +123,7 @@ move_all(struct move *m, int data, int aside)
 	if (!move_catalog(m, data, aside))
 		return;
 	for (size_t i = 0; i < NELEM(top_level); i++) {
-		if (m->keep_tokens &&
-		    strcmp(top_level[i], API_TOKENS_FILE) == 0)
+		if (stays_at_top(m, top_level[i]))
 			continue;
 		if (renameat(data, top_level[i], aside, top_level[i]) == -1 &&
 		    errno != ENOENT) {
@@ -140,47 +147,64 @@ remove_if_empty(const char *aside)
 	free(catalog);
 }
 
+static char *
+move_to_new_directory(struct move *m, char **moved_to)
+{
+	int data = open(m->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), aside;
+
+	*moved_to = NULL;
+	if (data == -1) {
+		(void)fail(m, "", "");
+		return m->error;
+	}
+	if (has_earlier_files(data)) {
+		xasprintf(moved_to, "%s/previous.XXXXXX", m->data_dir);
+		if (mkdtemp(*moved_to) == NULL ||
+		    (aside = open(*moved_to, DIR_FLAGS)) == -1)
+			(void)fail(m, "", "");
+		else {
+			move_all(m, data, aside);
+			close(aside);
+		}
+		if (m->error != NULL)
+			remove_if_empty(*moved_to);
+	}
+	close(data);
+	return m->error;
+}
+
 char *
 set_aside(const char *data_dir, bool same_cluster, char **moved_to)
 {
 	struct move m = { .data_dir = data_dir, .same_cluster = same_cluster };
 	char *token = secure_api_agent_token(data_dir);
-	int data = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), aside;
 
 	/* A stored agent token would override the new one. */
 	m.keep_tokens = same_cluster && token == NULL;
 	free(token);
-	*moved_to = NULL;
-	if (data == -1) {
-		(void)fail(&m, "", "");
-		return m.error;
-	}
-	if (has_earlier_files(data)) {
-		xasprintf(moved_to, "%s/previous.XXXXXX", data_dir);
-		if (mkdtemp(*moved_to) == NULL ||
-		    (aside = open(*moved_to, DIR_FLAGS)) == -1)
-			(void)fail(&m, "", "");
-		else {
-			move_all(&m, data, aside);
-			close(aside);
-		}
-		if (m.error != NULL)
-			remove_if_empty(*moved_to);
-	}
-	close(data);
-	return m.error;
+	return move_to_new_directory(&m, moved_to);
+}
+
+char *
+set_aside_abandon(const char *data_dir, bool keep_credentials)
+{
+	struct move m = { .data_dir = data_dir,
+	    .keep_credentials = keep_credentials };
+	char *abandoned, *error = move_to_new_directory(&m, &abandoned);
+
+	if (abandoned != NULL)
+		remove_if_empty(abandoned);
+	free(abandoned);
+	return error;
 }
 
 char *
 set_aside_undo(const char *data_dir, const char *moved_to)
 {
 	struct move m = { .data_dir = moved_to };
-	char *abandoned, *error = set_aside(data_dir, false, &abandoned);
+	char *error = set_aside_abandon(data_dir, false);
 	int data, aside;
 
-	if (abandoned != NULL)
-		remove_if_empty(abandoned);
-	free(abandoned);
 	if (error != NULL || moved_to == NULL)
 		return error;
 	data = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

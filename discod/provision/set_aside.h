@@ -19,6 +19,12 @@
 char *set_aside(const char *data_dir, bool same_cluster, char **moved_to);
 
 /*
+ * Moves the files of a failed attempt aside.  With keep_credentials, secure/
+ * stays.  Returns NULL or an error message that the caller frees.
+ */
+char *set_aside_abandon(const char *data_dir, bool keep_credentials);
+
+/*
  * Moves the present files aside, and those in moved_to back, unless that is
  * NULL.  Returns NULL or an error message that the caller frees.
  */
