@@ -18,6 +18,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/x509.h"
@@ -124,7 +125,8 @@ warn_strange(struct catalogd *c)
 		log_warnx("no other server trusts the root CA that signed this "
 		    "server's certificate; if this server was down during a CA "
 		    "rotation, start it with a new ticket from \"discoctl "
-		    "ticket -server -node=%s\"", c->conf.node_name);
+		    "ticket -server -node=%s\"",
+		    shell_word(c->conf.node_name).text);
 	c->roots->strange = strange;
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/privsep/account.h"
 #include "discod/config/data_dir.h"
@@ -125,9 +126,9 @@ dirs_explain_denial(const struct parent *p)
 	}
 	if (owner != NULL)
 		xasprintf(&text, "; %s; if the agent was started as root by "
-		    "mistake, run as root: chown -R %lu:%lu '%s'", owner,
+		    "mistake, run as root: chown -R %lu:%lu %s", owner,
 		    (unsigned long)geteuid(), (unsigned long)getegid(),
-		    c.data_dir);
+		    shell_word(c.data_dir).text);
 	free(owner);
 	config_clear(&c);
 	return text;

@@ -8,6 +8,7 @@ import { chosen, get, here, isHome, path, send } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { guard } from "./permissions.js";
+import { shellOperand, shellWord } from "./shell.js";
 import { button, code, field, input } from "./widgets.js";
 
 const MEMBER_ALIVE = 1;
@@ -19,12 +20,6 @@ const LEASE_NODE = "_lease.";	/* how the names of the nodes that hold leases beg
 const isLocal = (/** @type {string} */ node) => isHome() && node === here.node;
 const agentCheck = (/** @type {Check[]} */ checks) => checks.find(c => c.CheckID === "serfHealth");
 const hasLiveAgent = (/** @type {Check[]} */ checks) => agentCheck(checks)?.Status === "passing";
-
-/**
- * Quotes a word for a shell.
- * @param {string} word @returns {string}
- */
-const quoted = word => /^[\w.:@/-]+$/.test(word) ? word : "'" + word.replace(/'/g, "'\\''") + "'";
 
 /**
  * @param {string} name The node or the instance.
@@ -118,7 +113,7 @@ function nodeButton(node, checks) {
 	if (hasAgent && !isHome())
 		return button("Manage", () => infoDialog("Use an agent in the node's datacenter",
 			el("p", {}, "To remove this failed node, open the web UI of an agent in its datacenter, or run this command there:"),
-			el("pre", {}, "discoctl force-leave -prune " + quoted(node))));
+			el("pre", {}, "discoctl force-leave -prune " + shellOperand(node))));
 	return deregisterButton(node, ["This removes the node and all its services and checks from the catalog.", hasAgent ?
 		" It also removes the node from the member list and, if it is a server, from the Raft configuration. " +
 		"The node returns if its agent joins again." : ""], () => removeNode(node));
@@ -140,7 +135,7 @@ export const nodeActions = (node, checks) => guard(nodeButton(node, checks), ["n
 function instanceButtons(node, { ID: id, Service: service }, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 	const commands = ["maint -enable -service=", "maint -disable -service=", "services deregister -id="]
-		.map(c => c + quoted(id));
+		.map(c => c + shellWord(id));
 
 	if (id === "consul" && hasAgent)
 		return [];		/* the leader registers it for each server */

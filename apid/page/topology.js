@@ -4,6 +4,7 @@
 import { get, hasToken, here, isHome, known, path, pause, SHARE } from "./api.js";
 import { compare, count, el, hash, put, state } from "./dom.js";
 import { isHealthy, readMesh } from "./mesh.js";
+import { shellOperand } from "./shell.js";
 import { statusOf } from "./status.js";
 import { button, code, notice } from "./widgets.js";
 
@@ -110,7 +111,7 @@ function footnote(name) {
 	return el("p", { class: "hint" }, isHome() ? "Failed connections are shown only for the sidecars on " + (here.node || "this node") + ". " :
 		"Failed connections are not shown for another datacenter. ",
 	here.judged ? "Callers that " + (hasToken() ? "your token may not read" : "need a token") + " are left out. " : "",
-	"To test a path, run ", code("discoctl why CALLER " + name), " on the caller's node.");
+	"To test a path, run ", code("discoctl why CALLER " + shellOperand(name)), " on the caller's node.");
 }
 
 /**

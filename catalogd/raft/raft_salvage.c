@@ -12,6 +12,7 @@
 
 #include "catalogd/raft/raft_core_i.h"
 #include "common/base/file.h"
+#include "common/base/shell_word.h"
 #include "common/snapshot/raft_dir.h"
 
 #define READ_MAX	(SIZE_MAX / 2)	/* whatever this server wrote */
@@ -209,7 +210,8 @@ advise_backup(const struct salvage *s, const struct replica_conf *c,
 	describe_loss(s, loss, sizeof(loss));
 	if (last_kept(s) > 0)
 		wb_printf(w, "\"discod -save FILE -salvage -data-dir %s\" "
-		    "writes one that %s. ", str_or(c->data_dir, "DIR"), loss);
+		    "writes one that %s. ",
+		    shell_word(str_or(c->data_dir, "DIR")).text, loss);
 	wb_printf(w, "Add \"-restore FILE\" for the next start, or all data is "
 	    "lost.");
 }
@@ -238,7 +240,8 @@ salvage_advise(const struct replica_conf *c, char *err, size_t errlen)
 		wb_printf(&w, " Remove any bootstrap or bootstrap_expect of 1 "
 		    "here.");
 	wb_printf(&w, " Then, to start without this server's copy of the "
-	    "catalog, run: mv %s %s.damaged", c->shown, c->shown);
+	    "catalog, run: mv %s %s.damaged", shell_word(c->shown).text,
+	    shell_word(c->shown).text);
 	text = wb_detach_str(&w);
 	(void)strlcat(err, text, errlen);
 	free(text);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/privsep/condition_table.h"
 
@@ -13,8 +14,8 @@
 #define SECOND_WORD	"{2}"
 #define HIDDEN		"HIDDEN"
 #define NEEDS		"To see the details, use a token that may read all "
-#define SHELL_SAFE	"abcdefghijklmnopqrstuvwxyz" \
-			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/@"
+#define COMMAND		"discoctl "
+#define COMMAND_CHARS	"abcdefghijklmnopqrstuvwxyz- "
 
 static const char *const severity_names[SEVERITIES] = {
 	[SEVERITY_CRITICAL] = "critical",
@@ -46,21 +47,24 @@ one_line(const char *text, size_t max)
 	return copy;
 }
 
-/* Quotes the subject if necessary, because users paste a fix into a shell. */
-static void
-put_shell_word(struct wbuf *w, const char *word)
+/* Returns true if at directly follows the name of one of our commands. */
+static bool
+is_operand(const char *text, const char *at)
 {
-	if (*word != '\0' && word[strspn(word, SHELL_SAFE)] == '\0') {
-		wb_str(w, word);
-		return;
-	}
-	wb_u8(w, '\'');
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			wb_str(w, "'\\''");
-		else
-			wb_u8(w, (uint8_t)*word);
-	wb_u8(w, '\'');
+	for (; (text = strstr(text, COMMAND)) != NULL && text < at; text++)
+		if (text + strspn(text, COMMAND_CHARS) == at)
+			return at[-1] == ' ' &&
+			    memmem(text, (size_t)(at - text), " -", 2) == NULL;
+	return false;
+}
+
+static bool
+skip(const char **at, const char *prefix)
+{
+	if (strncmp(*at, prefix, strlen(prefix)) != 0)
+		return false;
+	*at += strlen(prefix);
+	return true;
 }
 
 char *
@@ -69,16 +73,17 @@ condition_text(const char *text, const char *first, const char *second)
 	struct wbuf	w;
 
 	wb_init(&w, 0);
-	while (*text != '\0')
-		if (strncmp(text, FIRST_WORD, strlen(FIRST_WORD)) == 0) {
-			put_shell_word(&w, str_or(first, ""));
-			text += strlen(FIRST_WORD);
-		} else if (strncmp(text, SECOND_WORD,
-		    strlen(SECOND_WORD)) == 0) {
-			put_shell_word(&w, str_or(second, ""));
-			text += strlen(SECOND_WORD);
-		} else
-			wb_u8(&w, (uint8_t)*text++);
+	for (const char *at = text, *start = at; *at != '\0'; start = at)
+		if (skip(&at, SECOND_WORD))
+			wb_str(&w, shell_word(second).text);
+		else if (!skip(&at, FIRST_WORD))
+			wb_u8(&w, (uint8_t)*at++);
+		else if (is_operand(text, start))
+			wb_str(&w, shell_operands(first,
+			    skip(&at, " " SECOND_WORD) ? str_or(second, "") :
+			    NULL).text);
+		else
+			wb_str(&w, shell_word(first).text);
 	return wb_detach_str(&w);
 }
 

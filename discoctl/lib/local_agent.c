@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/base/charset.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/lib/local_agent.h"
@@ -166,7 +167,8 @@ may_change(const struct local_agent *a, const struct consul_agent *found)
 		return local_agent_fail(a, "run the command as root");
 	return found->trusted || local_agent_fail(a, "the agent on "
 	    DEFAULT_ADDR " runs as the user with the ID %lu; if that is your "
-	    "agent, add -run-dir=%s", (unsigned long)found->user, a->run_dir);
+	    "agent, add -run-dir=%s", (unsigned long)found->user,
+	    shell_word(a->run_dir).text);
 }
 
 /* ---- the socket ---- */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/acl/template.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "common/types/msg.h"
@@ -162,7 +163,7 @@ wait_for_catalog(struct local_agent *a, const struct control_request *q,
 	    "recognize this agent's token; to replace it, remove any "
 	    "acl.tokens.agent from the configuration, and join with a ticket "
 	    "from \"discoctl ticket%s -node=%s\"", n->server ? " -server" : "",
-	    n->name);
+	    shell_word(n->name).text);
 }
 
 static bool

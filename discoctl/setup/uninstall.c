@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "discoctl/lib/unchanged.h"
 #include "discoctl/setup/cmd.h"
@@ -75,7 +76,7 @@ agent_lacks_service(const struct uninstall *u)
 	else
 		lacks = local_agent_fail(&u->agent, "\"%s\" was registered "
 		    "through the API; run \"discoctl services deregister "
-		    "-id=%s\"", u->name, u->name);
+		    "-id=%s\"", u->name, shell_word(u->name).text);
 	answer_free(&list);
 	return lacks;
 }

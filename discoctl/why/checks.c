@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "common/base/duration.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/lib/ctl.h"
@@ -90,7 +91,7 @@ put_maintenance(struct wbuf *b, const struct why_facts *f,
 	wb_printf(b, installation_format(
 	    "; %sto end it, run \"discoctl maint -disable%s%s\" on %s"),
 	    run != NULL ? "no end time is set; " : "", service == NULL ? "" :
-	    " -service=", service == NULL ? "" : service,
+	    " -service=", service == NULL ? "" : shell_word(service).text,
 	    why_check_is_shared(check) ? "a server" : node);
 }
 

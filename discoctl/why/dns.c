@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/dns_name.h"
 #include "discoctl/why/judge.h"
@@ -24,7 +25,8 @@ hint_unexplained(const struct why_facts *f, struct why *w)
 			service = j->key;
 	why_hint(w, "This agent cannot explain DNS names, because it runs "
 	    "Consul or disco before 0.5. For the reasons, give the name of the "
-	    "service or node alone: discoctl why %s", str_or(service, "NAME"));
+	    "service or node alone: discoctl why %s",
+	    shell_operands(str_or(service, "NAME"), NULL).text);
 }
 
 void
@@ -117,7 +119,9 @@ why_judge_outside(const struct why_facts *f, struct why *w)
 		why_verdict(w, WHY_ANSWERED, "%s resolves as %s.service.%s",
 		    f->asked, f->asked, f->domain);
 		why_hint(w, "DNS needs that full name. For its instances, run: "
-		    "discoctl why %s.service.%s", f->asked, f->domain);
+		    "discoctl why %s.service.%s",
+		    shell_operands(f->asked, NULL).text,
+		    shell_word(f->domain).text);
 		return;
 	}
 	recursors = why_listed(f->recursors);
@@ -154,7 +158,8 @@ why_judge_outside(const struct why_facts *f, struct why *w)
 	}
 	if (why_count(f->recursors) == 0 || f->dns == ns_r_nxdomain)
 		why_hint(w, "If you meant a service with a tag or with dots in "
-		    "its name, run: discoctl why %s.service.%s", f->asked,
-		    f->domain);
+		    "its name, run: discoctl why %s.service.%s",
+		    shell_operands(f->asked, NULL).text,
+		    shell_word(f->domain).text);
 	free(recursors);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/duration.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/msg.h"
 #include "discoctl/lib/ctl.h"
@@ -60,7 +61,8 @@ why_judge_key(const struct why_facts *f, struct why *w)
 		if (f->restorable)
 			why_hint(w, "It was deleted, and its history has a "
 			    "previous value. To restore that, run: discoctl "
-			    "kv rollback %s", f->name->name);
+			    "kv rollback %s",
+			    shell_operands(f->name->name, NULL).text);
 		return;
 	}
 	if (*session == '\0') {

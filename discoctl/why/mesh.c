@@ -14,6 +14,7 @@
 
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/entries/intention.h"
 #include "common/proxy/describe.h"
@@ -94,12 +95,13 @@ check_intentions(struct diagnosis *d, const struct mesh_result *result)
 	    match->precedence >= intention_precedence(d->source,
 	    d->target->service))
 		note(d, REMARK, "A deny of %s also covers %s. To lift it, run: "
-		    "discoctl intention delete %s %s", match->source_name,
-		    d->source, match->source_name,
-		    str_or(match->destination_name, ""));
+		    "discoctl intention delete %s", match->source_name,
+		    d->source, shell_operands(match->source_name,
+		    str_or(match->destination_name, "")).text);
 	else
 		note(d, REMARK, "To allow it, run: discoctl intention create "
-		    "-replace -allow %s %s", d->source, d->target->service);
+		    "-replace -allow %s",
+		    shell_operands(d->source, d->target->service).text);
 }
 
 static char *
@@ -151,7 +153,8 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 	else if (list->n == 0)
 		note(d, OBSTACLE, "No instance of %s that your token can read "
 		    "has a sidecar. Check the spelling, and run: discoctl why "
-		    "%s", d->target->service, d->target->service);
+		    "%s", d->target->service,
+		    shell_operands(d->target->service, NULL).text);
 	if (list->n == 0 || d->usable > 0)
 		return;
 	note(d, OBSTACLE, "No instance of %s can take connections.",

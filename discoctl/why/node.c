@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/lease.h"
 #include "common/types/msg.h"
@@ -21,7 +22,7 @@ report_no_address(const struct why_facts *f, struct why *w)
 	if (strncmp(node, LEASE_NODE_PREFIX, len) == 0)
 		why_hint(w, "It only holds the leases of a service, which have "
 		    "their own addresses. To check them, run: discoctl why %s",
-		    node + len);
+		    shell_operands(node + len, NULL).text);
 }
 
 static void

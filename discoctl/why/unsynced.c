@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "common/base/buf.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/entries/intention.h"
 #include "common/model/sidecar_def.h"
@@ -26,21 +27,21 @@ is_of_container(const char *id)
 static void
 hint_service_token(const struct why_facts *f, struct why *w, const char *id)
 {
-	const char	*name = f->name->name;
-	const int	 len = (int)(strlen(name) -
-			    (intention_is_sidecar(name) ?
-			    strlen(SIDECAR_SUFFIX) : 0));
+	char	*name = xstrdup(f->name->name);
 
+	if (intention_is_sidecar(name))
+		name[strlen(name) - strlen(SIDECAR_SUFFIX)] = '\0';
 	if (is_of_container(id))
 		why_hint(w, "Run \"discoctl acl token create -service-identity "
-		    "%.*s\" on a server, and repeat the option for the "
+		    "%s\" on a server, and repeat the option for the "
 		    "services of the other containers. Put the secret in "
-		    "containers.token on %s, and run \"discoctl reload\".", len,
-		    name, f->node);
+		    "containers.token on %s, and run \"discoctl reload\".",
+		    shell_word(name).text, f->node);
 	else
-		why_hint(w, "Run \"discoctl acl service-token "
-		    "%.*s\" on a server, and register the service with that "
-		    "token.", len, name);
+		why_hint(w, "Run \"discoctl acl service-token %s\" on a "
+		    "server, and register the service with that token.",
+		    shell_operands(name, NULL).text);
+	free(name);
 }
 
 static bool
@@ -72,7 +73,7 @@ hint_if_token_rejected(const struct why_facts *f, struct why *w,
 		    "own token may write its node. Run \"discoctl acl token "
 		    "create -node-identity %s:DATACENTER\" on a server, and "
 		    "then \"discoctl acl set-agent-token agent SECRET\" on %s.",
-		    f->node, f->node);
+		    shell_word(f->node).text, f->node);
 	else
 		hint_service_token(f, w, text_of(unsynced, "ID"));
 }

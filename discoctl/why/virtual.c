@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/dns_name.h"
 #include "discoctl/lib/mesh.h"
@@ -44,7 +45,7 @@ explain_address(const char *text, const struct virtual_address *row,
 		    "of the service %s.", text, row->address, row->service);
 		xasprintf(&hint, "Only a service with a transparent sidecar "
 		    "can connect to it. To check one, run: discoctl why CALLER "
-		    "%s", row->service);
+		    "%s", shell_operands(row->service, NULL).text);
 	} else {
 		w->unsettled = true;
 		xasprintf(&w->verdict, "%s does not resolve, although the "

@@ -13,6 +13,7 @@
 #include "common/base/file.h"
 #include "common/base/image.h"
 #include "common/base/mounts.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/sockaddr/sockaddr.h"
 #include "discod/config/image_mode.h"
@@ -234,7 +235,7 @@ impose_consul_volume(struct values *v, struct strs *warnings,
 		problem(p, NULL, "%s holds an agent's data, but this image's "
 		    "data_dir is " CONSUL_VOLUME "; add -data-dir=%s to use "
 		    "that data, or -data-dir=" CONSUL_VOLUME " to ignore it",
-		    other, other);
+		    other, shell_word(other).text);
 	else if (dir != NULL && !is_consul_volume(dir))
 		warning(warnings, v_where(v, KEY_DATA_DIR), "data_dir is "
 		    "ignored, because this image keeps its data in "

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/shell_word.h"
 #include "common/pki/x509.h"
 #include "common/codec/json.h"
 #include "common/pki/pem.h"
@@ -381,7 +382,8 @@ secure_advise(const char *dir, bool has_state, struct problems *p)
 		    "enroll this host again with a new ticket; on the only "
 		    "server, instead run \"discod -save FILE -data-dir %s\", "
 		    "move secure and catalog/raft out of that directory, and "
-		    "start once with \"-restore FILE\"", line, dir);
+		    "start once with \"-restore FILE\"", line,
+		    shell_word(dir).text);
 		free(line);
 		break;
 	}

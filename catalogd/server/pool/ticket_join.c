@@ -23,6 +23,7 @@
 #include "catalogd/server/pool/join_policy.h"
 #include "catalogd/server/pool/pool_int.h"
 #include "catalogd/server/ca/node_cert.h"
+#include "common/base/shell_word.h"
 #include "common/pki/x509.h"
 #include "common/types/acl.h"
 #include "common/types/errors.h"
@@ -362,7 +363,7 @@ check_new_datacenter(const struct gossip_call *c, bool acl)
 		xasprintf(&error, "the datacenter %s already exists; add a "
 		    "server with a ticket from there, or remove its lost "
 		    "servers with \"discoctl force-leave NODE.%s\"", q->founds,
-		    q->founds);
+		    shell_word(q->founds).text);
 	return error;
 }
 
