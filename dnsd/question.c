@@ -391,7 +391,7 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 		return;
 	}
 	fn = k != NULL ? k->read : read_service;
-	if (fn == read_query && z->srv_queries && underlined(l, i - 1))
+	if (fn == read_query && underlined(l, i - 1))
 		fn = read_srv_query;
 	rest = l->n - i - 1;
 	if (rest > 1)

@@ -17,7 +17,6 @@ struct dns_zone {
 	uint8_t	alt[DNS_NAME_MAX];
 	size_t	alt_len;		/* 0: none */
 	uint8_t	dc[DNS_LABEL_MAX + 1];	/* one label with its length */
-	bool	srv_queries;		/* see CONSUL_SRV_QUERIES */
 };
 /* 0, or -1: one of them is no name.  alt may be NULL or "". */
 int dns_zone_set(struct dns_zone *, const char *domain, const char *alt,

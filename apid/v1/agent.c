@@ -20,7 +20,6 @@
 #include "common/filter/filter.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/method.h"
-#include "common/response/consul_version.h"
 #include "common/types/agent.h"
 #include "common/types/names.h"
 #include "common/types/phase.h"
@@ -368,11 +367,8 @@ definition_tree(struct request *r)
 {
 	struct json	*tree = body_tree(r);
 
-	if (tree == NULL)
-		return NULL;
-	spelling_newer(tree);
-	if (consul_version_has(r->apid->agent.version, CONSUL_SNAKE_CASE))
-		spelling_snake_case(tree);
+	if (tree != NULL)
+		spelling_newer(tree);
 	return tree;
 }
 

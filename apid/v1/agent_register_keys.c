@@ -41,7 +41,7 @@ in_files_only(const char *key)
 	static const char *const	 names[] = {
 		"alias_node", "alias_service", "check_id",
 		"failures_before_critical", "failures_before_warning",
-		"grpc_use_tls", "output_max_size", "success_before_passing"
+		"output_max_size", "success_before_passing"
 	};
 	size_t				 i;
 
@@ -203,32 +203,6 @@ check_in_service(struct json *check)
 	return check_keys(check, "ID");
 }
 
-/* A proxy, or one of its upstreams, with the word that only files have. */
-static const char *
-gateway_of(const struct json *proxy)
-{
-	const struct json	*k, *up;
-
-	if (proxy == NULL)
-		return NULL;
-	k = member(proxy, "mesh_gateway");
-	up = member(proxy, "Upstreams");
-	for (up = up != NULL && up->type == JSON_ARRAY ? up->child : NULL;
-	    up != NULL && k == NULL; up = up->next)
-		k = member(up, "mesh_gateway");
-	return k == NULL ? NULL : k->key;
-}
-
-static const char *
-sidecar_gateway(const struct json *connect)
-{
-	const struct json	*s = member(connect, "SidecarService");
-
-	if (s == NULL)
-		s = member(connect, "sidecar_service");
-	return s == NULL ? NULL : gateway_of(member(s, "Proxy"));
-}
-
 const char *
 spelling_service(struct json *service)
 {
@@ -240,10 +214,6 @@ spelling_service(struct json *service)
 	for (k = service->child; k != NULL && bad == NULL; k = k->next) {
 		if (strcasecmp(k->key, "check") == 0)
 			bad = check_in_service(k);
-		if (strcasecmp(k->key, "proxy") == 0)
-			bad = gateway_of(k);
-		if (strcasecmp(k->key, "connect") == 0)
-			bad = sidecar_gateway(k);
 		if (strcasecmp(k->key, "checks") != 0 ||
 		    k->type != JSON_ARRAY)
 			continue;
@@ -388,20 +358,6 @@ goes_on(const char *key)
 		if (is_key(key, keys[i]))
 			return true;
 	return false;
-}
-
-void
-spelling_snake_case(struct json *tree)
-{
-	for (struct json *k = tree->child; k != NULL; k = k->next) {
-		if (tree->type == JSON_ARRAY || goes_on(k->key) ||
-		    is_key(k->key, "Upstreams"))
-			spelling_snake_case(k);
-		else if (is_key(k->key, "mesh_gateway"))
-			json_set_key(k, "MeshGateway");
-		else if (is_key(k->key, "grpc_use_tls"))
-			json_set_key(k, "GRPCUseTLS");
-	}
 }
 
 /*

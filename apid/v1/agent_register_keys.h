@@ -16,8 +16,6 @@
  */
 const char *spelling_check(struct json *check);
 const char *spelling_service(struct json *service);
-/* Renames the keys of CONSUL_SNAKE_CASE, so that those two accept them. */
-void spelling_snake_case(struct json *tree);
 
 /*
  * Drops keys of newer versions from registrations, transactions and queries,

@@ -15,7 +15,6 @@
 #include "common/entries/config_entry.h"
 #include "common/entries/config_validate.h"
 #include "common/filter/filter.h"
-#include "common/response/consul_version.h"
 
 /* ---- reads ---- */
 
@@ -46,7 +45,6 @@ on_read(struct request *r, const uint8_t *body, size_t len)
 		return;
 	}
 	if (slash == NULL &&
-	    consul_version_has(r->apid->agent.version, CONSUL_ENTRY_FILTER) &&
 	    filtered_rows(r, &config_entry_schema, &entry_list_schema, &list,
 	    &cuts) == -1)
 		return;

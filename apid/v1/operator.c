@@ -19,7 +19,6 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/response/consul_version.h"
 #include "common/types/downgrade.h"
 #include "common/types/kv_session.h"
 
@@ -222,8 +221,7 @@ read_config(struct request *r, struct autopilot_config *c)
 	    SJ_FOLD | SJ_DURNUM, c, err, sizeof(err), &at) == -1)) {
 		reply_text(r, 400, "%s: %s", what, err);
 		rc = -1;
-	} else if (consul_version_has(r->apid->agent.version,
-	    CONSUL_AUTOPILOT_DEFAULTS))
+	} else
 		fill_defaults(c, tree);
 	json_free(tree);
 	return rc;

@@ -251,9 +251,6 @@ put_check(const struct put *p, int nargs, const char *key)
 	else if ((p->acquire || p->release) && str_empty(p->session))
 		fprintf(stderr, "Error! Missing -session (required with "
 		    "-acquire and -release)\n");
-	else if (p->cas && p->index == 0 && p->ttl == NULL &&
-	    !consul_version_has(stamp_version(), CONSUL_PUT_IF_ABSENT))
-		fprintf(stderr, "Must specify -modify-index with -cas!\n");
 	else
 		return 0;
 	return 1;
@@ -376,7 +373,8 @@ cmd_kv_put(struct ctl *c, int argc, char **argv)
 		  "Store this number with the value, for the application's own "
 		  "use.", NULL },
 		{ "modify-index", OPT_UINT, &p.index, "<uint>",
-		  "Expected ModifyIndex, for -cas.", NULL },
+		  "Expected ModifyIndex, for -cas. With 0, the key must not "
+		  "exist yet.", NULL },
 		{ "release", OPT_FLAG, &p.release, NULL,
 		  "Unlock the key, which the session given by -session must "
 		  "hold.", NULL },

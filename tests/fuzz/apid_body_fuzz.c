@@ -89,7 +89,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	if (count(tree) != left || (tree->child != NULL) !=
 	    (tree->last != NULL))
 		abort();
-	spelling_snake_case(tree);
 	(void)spelling_service(tree);
 	(void)spelling_check(tree);
 	for (i = 0; i < NELEM(schemas); i++)

@@ -237,6 +237,8 @@ class Run:
         bodies = [body, body]
         if path.endswith("/register") and isinstance(body, str):
             bodies[0] = EMPTY_DURATION.sub(r"\1: null", body)
+            # disco accepts this key too, as later versions do.
+            bodies[0] = bodies[0].replace('"mesh_gateway"', '"MeshGateway"')
         return [Answer(p, path, *p.send(method, path, b, headers)) for p, b in zip(self.peers, bodies)]
 
     def save(self, name, answers):

@@ -361,7 +361,7 @@ def definitions():
     rng = random.Random(7)
     for _ in range(150):
         service = a_service(rng)
-        if rng.random() < 0.9:      # a word that only files have
+        if rng.random() < 0.9:      # most clients spell it so
             service = json.loads(json.dumps(service).replace("mesh_gateway", "MeshGateway"))
         yield "PUT", "/v1/agent/service/register", service
         yield "GET", SEEN[0]

@@ -38,11 +38,8 @@ static const struct { const char *text, *refused; } checks[] = {
 	{ "{\"Check\":{\"Token\":\"\"}}", NULL },
 	{ "{\"Check\":{\"TTL\":\"1s\",\"ProxyHTTP\":1}}", NULL },
 	{ "{\"proxy\":{\"MeshGateway\":{}}}", NULL },
-	{ "{\"proxy\":{\"mesh_gateway\":{}}}", "mesh_gateway" },
-	{ "{\"Proxy\":{\"upstreams\":[{},{\"mesh_gateway\":1}]}}",
-	    "mesh_gateway" },
-	{ "{\"connect\":{\"sidecar_service\":{\"proxy\":"
-	    "{\"mesh_gateway\":null}}}}", "mesh_gateway" },
+	{ "{\"proxy\":{\"mesh_gateway\":{}}}", NULL },
+	{ "{\"Check\":{\"grpc_use_tls\":true}}", NULL },
 	{ "[]", NULL },
 };
 

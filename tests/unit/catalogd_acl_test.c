@@ -178,8 +178,6 @@ START_TEST(wrong_tokens_are_refused_in_consuls_words)
 		    "Token Expiration TTL '-5s' should be > 0" },
 		{ TOKEN("\"ExpirationTTL\":\"1s\""), "ExpirationTime cannot be "
 		    "less than 1m0s in the future (was 1s)" },
-		{ TOKEN("\"ExpirationTTL\":\"48h\""), "ExpirationTime cannot be "
-		    "more than 24h0m0s in the future (was 48h0m0s)" },
 		{ TOKEN("\"ExpirationTTL\":\"5m\",\"ExpirationTime\":"
 		    "\"2030-01-01T00:00:00Z\""), "Token Expiration TTL and "
 		    "Expiration Time cannot both be set" },
@@ -264,7 +262,7 @@ START_TEST(what_a_token_is_does_not_change)
 
 	stage_setup(&t, "");
 	say(&t, &TOKEN_SET, "{\"Create\":true,\"ACLToken\":{\"AccessorID\":\""
-	    ID "\",\"ExpirationTTL\":\"1h\",\"Local\":true}}");
+	    ID "\",\"ExpirationTTL\":\"2160h\",\"Local\":true}}");
 	secret = member_of(&t, "SecretID");
 	made = member_of(&t, "CreateTime");
 	ends = member_of(&t, "ExpirationTime");

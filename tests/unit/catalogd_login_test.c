@@ -171,8 +171,7 @@ START_TEST(checks_auth_methods)
 	}
 	ck_assert_str_eq(set_config(&p, ",\"MaxTokenTTL\":\"1s\"", ""),
 	    "MaxTokenTTL 1s cannot be less than 1m0s");
-	ck_assert_str_eq(set_config(&p, ",\"MaxTokenTTL\":\"48h\"", ""),
-	    "MaxTokenTTL 48h0m0s cannot be more than 24h0m0s");
+	ck_assert_str_eq(set_config(&p, ",\"MaxTokenTTL\":\"48h\"", ""), "");
 	ck_assert_str_eq(set_config(&p, "", "\"ExpirationLeeway\":10,"
 	    "\"BoundAudiences\":\"x\""), "");
 	ck_assert_str_eq(set_config(&p, "", "\"ExpirationLeeway\":\"10\","

@@ -228,6 +228,7 @@ static const struct {
 	{ "web.service.alt.consul", 1, Q_SERVICE, "web", "" },
 	{ "consul", 1, Q_ABOVE, "", "" },
 	{ "service.consul", 1, Q_ABOVE, "", "" },
+	{ "_live._tcp.query.consul", 33, Q_QUERY, "live", "" },
 	{ "query.dc1.consul", 33, Q_ABOVE, "", "" },
 	{ "node.dc2.consul", 1, Q_ABOVE, "consul dc2", "" },
 	{ "addr.anywhere.consul", 1, Q_ABOVE, "", "" },
