@@ -13,6 +13,7 @@
 #include "common/base/addr.h"
 #include "common/base/limit.h"
 #include "common/base/util.h"
+#include "common/net/ip_zone.h"
 #include "common/net/stream.h"
 #include "checkd/dial.h"
 #include "checkd/outcome.h"
@@ -306,7 +307,7 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
 		if (dial_refusal(d->allow, d->external, &addrs[i]) != NULL)
 			continue;
 		d->addrs[d->n] = addrs[i];
-		dial_set_zone(&d->addrs[d->n], d->zone);
+		ip_zone_set(&d->addrs[d->n], d->zone);
 		addr_set_port(&d->addrs[d->n++], d->port);
 	}
 	if (d->n == 0) {
@@ -340,34 +341,6 @@ dial_refusal(const struct nets *allow, bool external,
 		return "external checks cannot use loopback or link-local "
 		    "addresses";
 	return may_dial(allow, ss) ? NULL : "not in check_allow_targets";
-}
-
-/* The sandbox forbids the ioctl of if_nametoindex(3).  Returns 0 on failure. */
-static uint32_t
-interface_index(const char *name)
-{
-	uint32_t	 index = 0;
-	socklen_t	 len = sizeof(index);
-	int		 fd;
-
-	if ((fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
-		return 0;
-	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name,
-	    (socklen_t)strlen(name)) == 0)
-		(void)getsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &index,
-		    &len);
-	close(fd);
-	return index;
-}
-
-void
-dial_set_zone(struct sockaddr_storage *ss, const char *zone)
-{
-	struct sockaddr_in6	*in6 = (struct sockaddr_in6 *)ss;
-
-	if (ss->ss_family == AF_INET6 && *zone != '\0' &&
-	    (in6->sin6_scope_id = interface_index(zone)) == 0)
-		in6->sin6_scope_id = (uint32_t)strtoul(zone, NULL, 10);
 }
 
 struct dial *

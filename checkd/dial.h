@@ -39,11 +39,6 @@ bool may_dial(const struct nets *, const struct sockaddr_storage *);
  */
 const char *dial_refusal(const struct nets *, bool external,
     const struct sockaddr_storage *);
-/*
- * Gives an IPv6 address a zone, which is the name or the index of an interface.
- * Without a known zone, a connection to a link-local address fails.
- */
-void dial_set_zone(struct sockaddr_storage *, const char *zone);
 void dial_cancel(struct dial *);	/* NULL is fine */
 /* "dial tcp 10.0.0.1:80: i/o timeout": for who ran out of time. */
 const char *dial_timeout(const struct dial *, char *buf, size_t len);

@@ -16,6 +16,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/util.h"
+#include "common/net/ip_zone.h"
 #include "common/privsep/condition.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
@@ -259,7 +260,7 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
 		return;
 	}
 	ss = addrs[i];
-	dial_set_zone(&ss, p->target.zone);
+	ip_zone_set(&ss, p->target.zone);
 	addr_set_port(&ss, p->target.port);
 	if (p->echo != NULL)
 		ping_send(p, &ss);

@@ -4,7 +4,8 @@
  * A lookup of an address or a name in /etc/hosts is answered at once.  For
  * other names, A and AAAA are queried together for each name of the search
  * list, until one has addresses.  A name in the agent's domain has two sources,
- * the catalog and the name servers.
+ * the catalog and the name servers.  Recursors are often public, so if they find
+ * nothing, the search is repeated with the servers in resolv.conf.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,8 +72,9 @@ struct job {
 	char			*name;
 	struct strs		 search;	/* the names to try */
 	size_t			 tried;		/* of these */
-	struct ev_timer		*resume;	/* after the catalog */
+	struct ev_timer		*resume;	/* calls lookup_next() */
 	bool			 for_join;
+	bool			 fallback;	/* the recursors found nothing */
 	bool			 halfway;	/* the name has a source left */
 	bool			 failed;	/* a query got no answer */
 	bool			 silent;	/* nor even an error */
@@ -279,13 +281,19 @@ resolver_own_answer(struct resolver *r, uint64_t id, const uint8_t *p, size_t n)
 }
 
 static void
+lookup_make_resumable(struct job *j)
+{
+	if (j->resume == NULL)
+		j->resume = ev_timer_new(j->r->ev, lookup_resume, j);
+}
+
+static void
 ask_catalog(struct job *j, const char *name, size_t ntypes)
 {
 	uint8_t	wire[DNS_NAME_MAX];
 	size_t	len = dns_name_from_text(name, wire);
 
-	if (j->resume == NULL)
-		j->resume = ev_timer_new(j->r->ev, lookup_resume, j);
+	lookup_make_resumable(j);
 	for (size_t i = 0; i < ntypes; i++)
 		j->ask[i].own_id = ++j->r->own_id;
 	for (size_t i = 0; i < ntypes; i++)
@@ -293,18 +301,43 @@ ask_catalog(struct job *j, const char *name, size_t ntypes)
 		    wire, len, (uint16_t)j->ask[i].type);
 }
 
+static bool
+can_fall_back(const struct job *j)
+{
+	return j->use == UPSTREAM_DAEMONS && !j->fallback &&
+	    upstream_recursors(j->r->up) > 0 &&
+	    upstream_resolv_conf(j->r->up)->servers.n > 0;
+}
+
+/* If a recursor's name gets an address in time, renew() begins again. */
+static void
+await_recursors(struct job *j)
+{
+	if (!can_fall_back(j))
+		return;
+	j->tried = j->search.n;
+	j->failed = true;
+	lookup_make_resumable(j);
+	ev_timer_set(j->resume, upstream_timeout_ms(j->r->up));
+}
+
 /* Queries the next name of the search list, or ends the lookup. */
 static void
 lookup_next(struct job *j)
 {
 	struct upstream		*up = j->r->up;
-	struct name_servers	*servers = upstream_servers(up, j->use);
+	struct name_servers	*servers;
 	struct ns_question	 q = { .class = DNS_C_IN };
 	size_t			 i, n;
-	bool			 own;
+	bool			 own, found;
 
-	if (j->ask[0].addrs.n + j->ask[1].addrs.n > 0 ||
-	    j->tried == j->search.n) {
+	found = j->ask[0].addrs.n + j->ask[1].addrs.n > 0;
+	if (!found && j->tried == j->search.n && can_fall_back(j)) {
+		j->fallback = true;
+		j->halfway = false;
+		j->tried = 0;
+	}
+	if (found || j->tried == j->search.n) {
 		lookup_done(j, j->failed ? "no answer from the name servers" :
 		    "no such host");
 		return;
@@ -319,8 +352,12 @@ lookup_next(struct job *j)
 		ask_catalog(j, q.name, n);
 		return;
 	}
-	if (servers == NULL)
-		return;			/* renew() begins again */
+	servers = upstream_servers(up, j->fallback ? UPSTREAM_RESOLV_CONF :
+	    j->use);
+	if (servers == NULL) {
+		await_recursors(j);
+		return;
+	}
 	q.first = name_servers_first(servers);
 	j->silent = true;
 	for (i = 0; i < n; i++) {
@@ -361,7 +398,7 @@ static void
 lookup_start(struct job *j)
 {
 	j->tried = 0;
-	j->failed = j->halfway = false;
+	j->failed = j->halfway = j->fallback = false;
 	strs_clear(&j->search);
 	if (!known(j->r, j->name, &j->ask[0].addrs))
 		resolv_conf_names(upstream_resolv_conf(j->r->up), j->name,
@@ -446,7 +483,7 @@ name_recursors(void *arg)
 		ev_timer_set(r->names, NAMED_MS);
 		n = xmalloc(sizeof(*n));
 		*n = (struct naming){ r, k, r->nconf };
-		lookup(r, UPSTREAM_NAMES, host, false, on_named, n);
+		lookup(r, UPSTREAM_RESOLV_CONF, host, false, on_named, n);
 	}
 }
 

@@ -24,8 +24,8 @@ void resolver_free(struct resolver *);
 void resolver_load_files(struct resolver *);
 /* The file as it is now; the descriptor stays the caller's. */
 void resolver_file(struct resolver *, enum host_file, int fd);
-/* Lookups go to the recursors ("10.0.0.53", "10.0.0.53:53", "[::1]:53"), or
- * else to the servers in resolv.conf. */
+/* Lookups go to the recursors ("10.0.0.53", "10.0.0.53:53", "[::1]:53"), and
+ * then to the servers in resolv.conf. */
 void resolver_conf(struct resolver *, const struct answer_conf *,
     const struct conf_dns *);
 

@@ -40,8 +40,9 @@ struct ns_query;
 typedef void ns_answer_fn(const struct ns_answer *, void *arg);
 
 /*
- * addrs has IP addresses with optional ports.  An empty list resolves names
- * from the root servers.  The trust anchors of the configuration are borrowed.
+ * addrs has IP addresses with optional ports, or for the stub with "%zone".  An
+ * empty list resolves names from the root servers.  The trust anchors of the
+ * configuration are borrowed.
  */
 struct name_servers *name_servers_new(struct ev *, const struct strs *addrs,
     const struct ns_conf *);

@@ -18,11 +18,14 @@
 static void
 add_server(struct resolv_conf *c, const char *word)
 {
-	struct sockaddr_storage	ss;
+	struct sockaddr_storage	 ss;
+	char			*ip = xstrndup(word, strcspn(word, "%"));
 
 	if (c->servers.n < RESOLV_SERVERS_MAX &&
-	    addr_parse(word, 0, &ss) == 0 && addr_port(&ss) == 0)
+	    addr_parse(ip, 0, &ss) == 0 && addr_port(&ss) == 0 &&
+	    (ss.ss_family == AF_INET6 || strcmp(ip, word) == 0))
 		strs_add(&c->servers, word);
+	free(ip);
 }
 
 static void

@@ -13,7 +13,7 @@
 #define RESOLV_SEARCH_MAX	32
 
 struct resolv_conf {
-	struct strs	servers;	/* IP addresses */
+	struct strs	servers;	/* IP addresses; IPv6 may have %zone */
 	struct strs	search;		/* no final dot; "" is the root */
 	unsigned	ndots, timeout_s, attempts;
 	bool		rotate, use_vc, no_aaaa, no_tld_query;

@@ -13,6 +13,7 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/codec/dns_packet.h"
+#include "common/net/ip_zone.h"
 #include "dnsd/resolver/stub.h"
 
 #define LENGTH_BYTES	2	/* before a message on TCP */
@@ -44,6 +45,7 @@ struct query {
 struct stub {
 	struct ev		*ev;
 	struct sockaddr_storage	 server;
+	char			*zone;
 	struct stub_conf	 conf;
 	LIST_HEAD(, query)	 queries;
 	struct cached		*cache[CACHE_SLOTS];
@@ -191,8 +193,10 @@ query_respond(struct query *q, const uint8_t *p, size_t n)
 static bool
 query_connect(struct query *q, int type, ev_io_fn *fn, int events)
 {
-	const struct sockaddr_storage	*to = &q->stub->server;
+	struct sockaddr_storage	*to = &q->stub->server;
 
+	/* An interface that is created again gets another index. */
+	ip_zone_set(to, q->stub->zone);
 	query_disconnect(q);
 	q->fd = socket(to->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (q->fd == -1 || (connect(q->fd, (const struct sockaddr *)to,
@@ -323,12 +327,13 @@ stub_query(struct stub *s, const char *name, uint16_t type, stub_fn *fn,
 
 struct stub *
 stub_new(struct ev *ev, const struct sockaddr_storage *server,
-    const struct stub_conf *conf)
+    const char *zone, const struct stub_conf *conf)
 {
 	struct stub	*s = xcalloc(1, sizeof(*s));
 
 	s->ev = ev;
 	s->server = *server;
+	s->zone = xstrdup(zone);
 	s->conf = *conf;
 	LIST_INIT(&s->queries);
 	return s;
@@ -345,5 +350,6 @@ stub_free(struct stub *s)
 		query_free(q);
 	for (size_t i = 0; i < CACHE_SLOTS; i++)
 		free(s->cache[i]);
+	free(s->zone);
 	free(s);
 }

@@ -34,8 +34,9 @@ typedef void stub_fn(enum stub_result, const uint8_t *packet, size_t len,
 
 struct stub;
 
+/* zone is the interface of a link-local server, or "".  It is copied. */
 struct stub *stub_new(struct ev *, const struct sockaddr_storage *server,
-    const struct stub_conf *);
+    const char *zone, const struct stub_conf *);
 /* Drops the open queries without calling back.  NULL is fine. */
 void stub_free(struct stub *);
 /*

@@ -110,7 +110,7 @@ upstream_servers(struct upstream *u, enum upstream_use use)
 	if (u->servers[use] != NULL)
 		return u->servers[use];
 	c.context = context_conf(u, use);
-	if (u->recursors.n > 0 && use != UPSTREAM_NAMES) {
+	if (u->recursors.n > 0 && use != UPSTREAM_RESOLV_CONF) {
 		for (k = 0; k < u->recursors.n; k++)
 			add_recursor(u, k, &addrs);
 		if (addrs.n == 0)

@@ -14,7 +14,7 @@
 enum upstream_use {
 	UPSTREAM_DAEMONS,	/* lookups for the other daemons */
 	UPSTREAM_CLIENTS,	/* forwarded queries */
-	UPSTREAM_NAMES,		/* the recursors that are given by name */
+	UPSTREAM_RESOLV_CONF,	/* lookups that bypass the recursors */
 	UPSTREAM_USES
 };
 

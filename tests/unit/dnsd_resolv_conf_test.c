@@ -23,11 +23,12 @@ START_TEST(only_three_valid_servers_count)
 
 	parse(&c, "#nameserver 10.0.0.9\nnameserver x\n nameserver 10.0.0.8\n"
 	    "nameserver 10.0.0.1\r\nnameserver\t::1 ; local\nnameserver\n"
-	    "nameserver 10.0.0.3\nnameserver 10.0.0.4");
+	    "nameserver 10.0.0.7%eth0\nnameserver %eth0\n"
+	    "nameserver fe80::53%eth0\nnameserver 10.0.0.4");
 	ck_assert_uint_eq(c.servers.n, 3);
 	ck_assert_str_eq(c.servers.item[0], "10.0.0.1");
 	ck_assert_str_eq(c.servers.item[1], "::1");
-	ck_assert_str_eq(c.servers.item[2], "10.0.0.3");
+	ck_assert_str_eq(c.servers.item[2], "fe80::53%eth0");
 	resolv_conf_clear(&c);
 }
 END_TEST
