@@ -272,7 +272,9 @@ on_up(void *arg)
 
 	r.fields = fields = xcalloc(m->headers.n + 4, sizeof(*fields));
 	fields[r.nfields++] = (struct field){ "User-Agent", "disco" };
-	fields[r.nfields++] = (struct field){ "Accept", "application/json" };
+	/* Kubernetes serves its keys only as application/jwk-set+json. */
+	fields[r.nfields++] =
+	    (struct field){ "Accept", "application/json, */*;q=0.5" };
 	if (f->target.auth != NULL)
 		fields[r.nfields++] =
 		    (struct field){ "Authorization", f->target.auth };

@@ -13,7 +13,6 @@
 
 #define JWT_BYTES_MAX	65536	/* of a token; hundreds of groups take 20,000 */
 #define JWT_MEMBERS_MAX	256	/* of its header, and of its claims */
-#define JWT_KEYS_MAX	64	/* providers have two to twenty */
 
 /* ---- keys ---- */
 

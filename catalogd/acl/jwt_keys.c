@@ -25,12 +25,16 @@
 /* For PEM's reader, which would ask at the terminal for a passphrase. */
 static char	 no_phrase[] = "";
 
+struct jwt_key {
+	char		*kid;
+	EVP_PKEY	*pkey;
+};
+
+/* The size of its document, which checkd limits, bounds a key set. */
 struct jwt_keys {
-	size_t	 n;
-	struct {
-		char		*kid;
-		EVP_PKEY	*pkey;
-	}	 item[JWT_KEYS_MAX];
+	struct jwt_key	*item;
+	size_t		 n;
+	bool		 set;
 };
 
 static const struct alg {
@@ -77,10 +81,13 @@ jwt_keys_new(void)
 void
 jwt_keys_free(struct jwt_keys *k)
 {
-	for (size_t i = 0; k != NULL && i < k->n; i++) {
+	if (k == NULL)
+		return;
+	for (size_t i = 0; i < k->n; i++) {
 		free(k->item[i].kid);
 		EVP_PKEY_free(k->item[i].pkey);
 	}
+	free(k->item);
 	free(k);
 }
 
@@ -88,19 +95,21 @@ jwt_keys_free(struct jwt_keys *k)
 static bool
 add(struct jwt_keys *k, EVP_PKEY *pkey, const char *kid)
 {
-	bool	 useful = false;
-	int	 type = pkey != NULL ? EVP_PKEY_get_base_id(pkey) : 0;
+	struct jwt_key	*key;
+	bool		 useful = false;
+	int		 type = pkey != NULL ? EVP_PKEY_get_base_id(pkey) : 0;
 
 	for (size_t i = 0; i < NELEM(algs); i++)
 		useful = useful || algs[i].type == type;
-	if (!useful || k->n == JWT_KEYS_MAX || (type == EVP_PKEY_RSA &&
+	if (!useful || (type == EVP_PKEY_RSA &&
 	    EVP_PKEY_get_bits(pkey) < RSA_BITS_MIN)) {
 		EVP_PKEY_free(pkey);
 		ERR_clear_error();
 		return false;
 	}
-	k->item[k->n].kid = xstrdup(kid);
-	k->item[k->n++].pkey = pkey;
+	key = VEC_ADD(k);
+	key->kid = xstrdup(kid);
+	key->pkey = pkey;
 	return true;
 }
 

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/reply.h"
 
 #define NO_KEYS_YET "the keys of the auth method have not been fetched yet"
+#define PEMS_MAX 64	/* they have no IDs, so a login may try each one */
 
 /* For PEM's reader, which would ask at the terminal for a passphrase. */
 static char no_phrase[] = "";
@@ -44,11 +45,12 @@ pems_check(const struct strs *pems)
 	char *why = NULL;
 
 	for (size_t i = 0; i < pems->n && why == NULL; i++)
-		if (!jwt_keys_add_pem(keys, str_or(pems->item[i], "")))
-			xasprintf(&why, i == JWT_KEYS_MAX ? "more than %zu keys"
-			    : "error parsing public key JWTValidationPubKeys"
-			    "[%zu]: data does not contain any valid RSA, ECDSA, "
-			    "or ED25519 public keys", i);
+		if (i == PEMS_MAX)
+			xasprintf(&why, "more than %d keys", PEMS_MAX);
+		else if (!jwt_keys_add_pem(keys, str_or(pems->item[i], "")))
+			xasprintf(&why, "error parsing public key "
+			    "JWTValidationPubKeys[%zu]: data does not contain "
+			    "any valid RSA, ECDSA, or ED25519 public keys", i);
 	jwt_keys_free(keys);
 	return why;
 }
