@@ -89,6 +89,16 @@ touch(struct zone *z, struct zone_rr *r)
 	TAILQ_INSERT_TAIL(&z->touched, r, touched);
 }
 
+/* A secondary would answer every name beside a label "*" (RFC 4592). */
+static bool
+has_wildcard(const uint8_t *name, size_t len)
+{
+	for (size_t i = 0; i + 1 < len; i += name[i] + 1u)
+		if (name[i] == 1 && name[i + 1] == '*')
+			return true;
+	return false;
+}
+
 void
 zone_add(struct zone *z, struct zone_part *p, const uint8_t *owner,
     size_t owner_len, uint16_t type, uint32_t ttl, const uint8_t *data,
@@ -97,7 +107,8 @@ zone_add(struct zone *z, struct zone_part *p, const uint8_t *owner,
 	uint8_t		 wire[DNS_NAME_MAX + DNS_RR_FIXED + VIEW_TXT_MAX];
 	struct zone_rr	*r;
 
-	if (owner_len == 0 || owner_len > DNS_NAME_MAX || len > VIEW_TXT_MAX)
+	if (owner_len == 0 || owner_len > DNS_NAME_MAX || len > VIEW_TXT_MAX ||
+	    has_wildcard(owner, owner_len))
 		return;
 	memcpy(wire, owner, owner_len);
 	dns_put16(wire + owner_len, type);
@@ -126,6 +137,20 @@ zone_drop(struct zone *z, struct zone_part *p)
 	}
 	free(p->rr);
 	*p = (struct zone_part){ NULL, 0, 0 };
+}
+
+bool
+zone_part_has(const struct zone_part *p, uint16_t type)
+{
+	const uint8_t	*at;
+
+	for (size_t i = 0; i < p->n; i++) {
+		for (at = p->rr[i]->wire; *at != 0; at += *at + 1)
+			continue;
+		if (dns_get16(at + 1) == type)
+			return true;
+	}
+	return false;
 }
 
 /* Forgets the oldest deleted records, unless a transfer may need them. */

@@ -37,12 +37,14 @@ struct zone *zone_new(uint64_t seed);
 void zone_free(struct zone *);
 /* The next serial is above that one. */
 void zone_start(struct zone *, uint64_t serial);
-/* Adds a record to the part; one that is too long is left out. */
+/* Adds a record to the part, unless it is too long or would be a wildcard. */
 void zone_add(struct zone *, struct zone_part *, const uint8_t *owner,
     size_t owner_len, uint16_t type, uint32_t ttl, const uint8_t *data,
     size_t len);
 /* Removes all records of the part. */
 void zone_drop(struct zone *, struct zone_part *);
+/* Returns true if the part has a record of that type. */
+bool zone_part_has(const struct zone_part *, uint16_t type);
 /*
  * Puts all changes since the last call under a new serial, which is at least
  * `serial`. False: nothing is different.

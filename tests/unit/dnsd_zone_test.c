@@ -229,6 +229,8 @@ service(const char *address)
 	strs_add(&e->tags, "v1.2");
 	strs_add(&e->tags, "blue");
 	strs_add(&e->tags, "_db");
+	strs_add(&e->tags, "*");
+	strs_add(&e->tags, "a.*");
 	v = view_new(&m, &conf.zone);
 	schema_clear(&msg_view_schema, &m);
 	return v;
@@ -295,6 +297,48 @@ START_TEST(a_name_as_address_stands_alone)
 }
 END_TEST
 
+START_TEST(no_name_becomes_a_wildcard)
+{
+	struct zone_part	p = { 0 };
+	struct view		*v = service("10.0.0.9");
+
+	zone_add_view(z, &p, &conf, v, "web", only_db, NULL);
+	zone_add_view(z, &p, &conf, v, "*", only_db, NULL);
+	zone_commit(z, 1);
+	ck_assert(has_record("blue.web.service.consul", DNS_T_A));
+	ck_assert(!has_record("*.web.service.consul", DNS_T_A));
+	ck_assert(!has_record("*.service.consul", DNS_T_A));
+	/* A name below the label would make it an empty wildcard. */
+	ck_assert(!has_record("a.*.web.service.consul", DNS_T_A));
+	ck_assert(!has_record("blue.*.service.consul", DNS_T_A));
+	zone_drop(z, &p);
+	view_free(v);
+}
+END_TEST
+
+START_TEST(two_spellings_of_a_host_are_one_record)
+{
+	struct zone_part	p = { 0 }, q = { 0 };
+	struct view		*lower = service("db.example.org");
+	struct view		*upper = service("DB.example.org");
+	struct zone_diff	d;
+
+	zone_add_view(z, &p, &conf, lower, "web", only_db, NULL);
+	zone_add_view(z, &q, &conf, upper, "web", only_db, NULL);
+	zone_commit(z, 1);
+	zone_drop(z, &q);
+	zone_commit(z, 2);
+	ck_assert_int_eq(zone_since(z, 1, &d), 0);
+	ck_assert(!zone_part_has(&(struct zone_part){ d.gone, d.ngone, 0 },
+	    DNS_T_SRV));
+	zone_unpin(z, &d);
+	ck_assert(zone_part_has(&p, DNS_T_SRV));
+	zone_drop(z, &p);
+	view_free(lower);
+	view_free(upper);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -311,5 +355,7 @@ main(void)
 	tcase_add_test(c, a_service_is_there_under_each_of_its_names);
 	tcase_add_test(c, a_service_cannot_appear_under_the_names_of_another);
 	tcase_add_test(c, a_name_as_address_stands_alone);
+	tcase_add_test(c, no_name_becomes_a_wildcard);
+	tcase_add_test(c, two_spellings_of_a_host_are_one_record);
 	return unit_case_run("dnsd_zone", c);
 }
