@@ -52,6 +52,11 @@ struct overlay {
 };
 
 void overlay_view(const struct overlay *, struct msg_view *);
+/*
+ * Sets the health of a reverse view's entries, by which dnsd orders the names:
+ * live members, then nodes that gossip does not know, then failed members.
+ */
+void overlay_rank_owners(const struct overlay *, struct msg_view *);
 /* May the reader know of that service or node? */
 bool overlay_may(const struct overlay *, enum view_kind, const char *name);
 /* Does a note about the service hold? */

@@ -78,6 +78,8 @@ correct(const struct views *vs, const struct view *v, struct msg_view *m)
 	if (vs->corrects && is_ours(vs, m->datacenter) &&
 	    is_ours(vs, m->answered_by))
 		overlay_view(&o, m);
+	if (v->kind == VIEW_REVERSE)
+		overlay_rank_owners(&o, m);
 }
 
 /* Do agents know such a name, of which dnsd may never have heard? */
@@ -102,7 +104,7 @@ is_behind(const struct views *vs, const struct view *v)
 {
 	struct overlay	o = overlay_of(vs, mode_of(vs, v));
 
-	return o.mode <= OVERLAY_AFTER ||
+	return o.mode <= OVERLAY_AFTER || v->contested ||
 	    (takes_notes(vs, v) && overlay_concerns(&o, v->name));
 }
 
@@ -214,6 +216,7 @@ alone_answered(struct views *vs, struct view *v, struct msg_view *m)
 	else if (!vs->frozen && takes_notes(vs, v))
 		overlay_overtake(&o, v->name, v->base, m);
 	v->alone = v->frozen = vs->frozen && is_ours(vs, v->dc);
+	v->contested = v->kind == VIEW_REVERSE && m->entries.n > 1;
 	alone_forget(vs, v);
 	if (!is_behind(vs, v))
 		return;

@@ -62,6 +62,7 @@ struct view {
 	uint64_t		 until;		/* one does again: is corrected
 						   that long; 0: that is over */
 	bool			 recalled;	/* dnsd is asked for its own */
+	bool			 contested;	/* reverse: has several owners */
 };
 RB_HEAD(view_tree, view);
 

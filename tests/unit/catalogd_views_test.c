@@ -774,6 +774,39 @@ START_TEST(reverse_name_is_told_to_a_worker_that_comes_later)
 }
 END_TEST
 
+/* dnsd puts the entry with the best health first. */
+START_TEST(reverse_name_ranks_owners_by_their_gossip_status)
+{
+	struct bench		 b;
+	struct indexed_nodes	 a = { .index = 4 };
+	struct node		*n;
+
+	bench_setup(&b);
+	for (int i = 0; i < 2; i++) {
+		n = VEC_ADD(&a.nodes);
+		n->node = xstrdup(i == 0 ? "external" : "n1");
+		n->address = xstrdup("10.0.0.1");
+	}
+	b.n1 = MEMBER_ALIVE;
+	views_watch(b.vs, 0, VIEW_REVERSE, "10.0.0.1", NULL);
+	bench_run(&b);
+	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
+	ck_assert_uint_lt(b.last.entries.item[1].health,
+	    b.last.entries.item[0].health);
+	b.n1 = MEMBER_FAILED;
+	views_members(b.vs);
+	bench_run(&b);
+	ck_assert_uint_eq(b.last.entries.n, 2);
+	ck_assert_uint_gt(b.last.entries.item[1].health,
+	    b.last.entries.item[0].health);
+	views_members(b.vs);
+	bench_run(&b);
+	ck_assert_int_eq(b.sent, 2);
+	schema_clear(&indexed_nodes_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_views",
     health_is_the_worst_and_weight_by_it,
     order_of_maps_and_instances_does_not_matter,
@@ -795,4 +828,5 @@ UNIT_MAIN("catalogd_views",
     busy_view_is_sent_at_intervals,
     workers_share_a_query_and_each_is_told_once,
     reverse_name_finds_an_address_however_it_is_written,
+    reverse_name_ranks_owners_by_their_gossip_status,
     reverse_name_is_told_to_a_worker_that_comes_later)
