@@ -14,6 +14,7 @@
 #include "common/codec/hcl.h"
 #include "common/codec/hcl_parse.h"
 #include "common/base/util.h"
+#include "common/codec/lookalike.h"
 
 #define NUMBER_MAX 64	/* bytes of a number, with the NUL */
 #define EMPTY_PART ((size_t)-1)	/* the len of a joined list that ends in [] */
@@ -169,8 +170,11 @@ static struct json *
 convert_number(struct error *e, const struct text_token *t)
 {
 	struct json	*j;
+	const char	*odd = lookalike_find(t->s, t->len).error;
 	char		 buf[NUMBER_MAX], why[NUMBER_MAX + 32];
 
+	if (odd != NULL)
+		return refuse(e, t, odd);
 	if (t->len >= sizeof(buf))
 		return refuse(e, t, "the number is too long");
 	memcpy(buf, t->s, t->len);

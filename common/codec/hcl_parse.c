@@ -18,6 +18,7 @@
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/hcl_int.h"
+#include "common/codec/lookalike.h"
 
 struct parser {
 	struct scan		 scan;
@@ -622,6 +623,45 @@ error_of(const struct parser *p)
 	return why;
 }
 
+/* Outside of strings and comments, every such character is a mistake. */
+static struct lookalike
+lookalike_in(const struct scan *s, const struct text_token *t)
+{
+	struct lookalike	found = { 0 };
+
+	if (t->type == TEXT_ILLEGAL)
+		found.error = lookalike_at(t->s, (size_t)(s->s + s->len - t->s));
+	else if (t->type == TEXT_STRING && s->err != NULL)
+		found = lookalike_find_quote(t->s, t->len);
+	else if (t->type != TEXT_STRING && t->type != TEXT_HEREDOC &&
+	    t->type != TEXT_COMMENT)
+		found = lookalike_find(t->s, t->len);
+	return found;
+}
+
+/*
+ * Names a character that only looks like a space or a quote, because the parser
+ * fails on a later token.  For ACL rules, this follows Consul's error.
+ */
+static void
+explain_lookalike(struct scan s, char **why)
+{
+	struct text_token	 t;
+	struct lookalike	 found;
+	char			*old = *why;
+
+	s.line = 1;
+	do {
+		t = scan_next(&s);
+		found = lookalike_in(&s, &t);
+	} while (found.error == NULL && s.err == NULL && t.type != TEXT_EOF);
+	if (found.error == NULL)
+		return;
+	xasprintf(why, "%s%sline %u, column %zu: %s", s.strict ? "" : old,
+	    s.strict ? "" : "; ", t.line, t.col + found.offset, found.error);
+	free(old);
+}
+
 static int
 parse(struct text *text, struct scan scan, char **why)
 {
@@ -643,6 +683,7 @@ parse(struct text *text, struct scan scan, char **why)
 		return 0;
 	text_clear(text);
 	*why = p.why;
+	explain_lookalike(scan, why);
 	return -1;
 }
 

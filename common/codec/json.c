@@ -11,6 +11,7 @@
 #include "common/codec/json.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
+#include "common/codec/lookalike.h"
 
 #define JSON_DEPTH_MAX 64	/* recursion when the tree is walked */
 
@@ -300,21 +301,50 @@ static const yajl_callbacks callbacks = {
 	.yajl_end_array = on_close
 };
 
+/*
+ * Returns the error for a mistake that is hard to see in the token at *at, and
+ * moves *at to that mistake.  Returns NULL if there is none.
+ */
+static const char *
+hidden_cause(const struct parse *p, size_t used, size_t *at)
+{
+	const char	*token = p->text + *at, *comma;
+	struct lookalike found;
+
+	if (*at >= p->len || *at < p->end)
+		return NULL;
+	if ((*token == '}' || *token == ']') &&
+	    (comma = memchr(p->text + p->end, ',', *at - p->end)) != NULL) {
+		*at = (size_t)(comma - p->text);
+		return "JSON allows no trailing comma; remove it";
+	}
+	/* A string that reaches the end of its line lacks a closing quote. */
+	if (*token != '"' || used <= *at || (used < p->len &&
+	    token[used - *at] != '\n' && token[used - *at] != '\r'))
+		return lookalike_at(token, p->len - *at);
+	found = lookalike_find_quote(token, used - *at);
+	*at += found.offset;
+	return found.error;
+}
+
 /* One line, with the place; `used` is how far yajl had read. */
 static void
 explain(struct parse *p, size_t used, char *err, size_t errlen)
 {
 	unsigned char	*why = NULL;
 	size_t		 at = token_start(p);
+	bool		 early;
 
 	if (p->err == NULL) {
 		why = yajl_get_error(p->yajl, 0, NULL, 0);
 		why[strcspn((char *)why, "\n")] = '\0';
-		if (strstr((char *)why, "premature EOF") != NULL) {
+		early = strstr((char *)why, "premature EOF") != NULL;
+		if (!early && used > 0 && at > used - 1)  /* a stray comma */
+			at = used - 1;
+		if ((p->err = hidden_cause(p, used, &at)) == NULL && early) {
 			p->err = "unexpected end of input";
 			at = p->len;
-		} else if (used > 0 && at > used - 1)	/* a stray comma */
-			at = used - 1;
+		}
 		move_to(p, at);
 	}
 	snprintf(err, errlen, "line %u, column %u: %s", p->line, p->col,

@@ -9,6 +9,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
+#include "common/codec/lookalike.h"
 #include "common/codec/loose.h"
 #include "common/entries/config_entry.h"
 #include "common/entries/config_names.h"
@@ -201,7 +202,7 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 			errors_add(&rd->unknown, "invalid config key \"%s\"%s",
 			    here, config_key_is(c->key, "Namespace") ?
 			    ", namespaces are a consul enterprise feature" :
-			    "");
+			    lookalike_suffix(c->key));
 		if (f == NULL)
 			continue;
 		json_set_key(c, f->name);

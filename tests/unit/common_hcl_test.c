@@ -84,6 +84,9 @@ START_TEST(text_becomes_the_tree_of_json)
 }
 END_TEST
 
+#define NO_BREAK "found a no-break space (U+00A0); replace it with a plain space"
+#define QUOTE(code) "found a typographic quote (U+" code "); replace it with \""
+
 static const struct { const char *hcl, *err; } bad[] = {
 	{ "a = \n", "line 2, column 1: expected a value, found the end of the "
 	  "input" },
@@ -124,6 +127,19 @@ static const struct { const char *hcl, *err; } bad[] = {
 	  "quotes), found \"null\"" },
 	{ "{\"a\": }", "line 1, column 7: parse error: unallowed token at "
 	  "this point in JSON text" },
+	{ "a {\n\u00a0 b = 1\n}", "line 2, column 1: " NO_BREAK },
+	{ "a = 1\u00a0\n", "line 1, column 5: " NO_BREAK },
+	{ "a = \u201cb\u201d", "line 1, column 5: " QUOTE("201C") },
+	{ "a = \"b\u201d\n", "line 1, column 7: " QUOTE("201D") },
+	{ "{\n\u00a0 \"a\": 1 }", "line 2, column 1: " NO_BREAK },
+	{ "{ \"a\": \u201cb\u201d }", "line 1, column 8: " QUOTE("201C") },
+	{ "{ \"a\": \"b\u201d\n}", "line 1, column 10: " QUOTE("201D") },
+	{ "{ \"a\": \"b\u201d }", "line 1, column 10: " QUOTE("201D") },
+	/* In a string or a comment, such a character is no mistake. */
+	{ "# \u00a0\na = \"\u201c\"\nb = ;", "line 3, column 5: unexpected "
+	  "character: ;" },
+	{ "{\"\u201c\": }", "line 1, column 9: parse error: unallowed token "
+	  "at this point in JSON text" },
 };
 
 START_TEST(error_says_where_and_what)

@@ -75,7 +75,11 @@ START_TEST(bad_text_is_refused_with_its_place)
 {
 	ck_refused("", 0, "line 1, column 1: unexpected end of input");
 	ck_refused("{\n", 2, "line 2, column 1: unexpected end of input");
-	ck_refused("{\"a\": 1,\n }", 11, "line 2, column 2: parse error: "
+	ck_refused("{\"a\": 1,\n }", 11, "line 1, column 8: JSON allows no "
+	    "trailing comma; remove it");
+	ck_refused("[\"a\" , ]", 8, "line 1, column 6: JSON allows no "
+	    "trailing comma; remove it");
+	ck_refused("{\"a\": 1,\n 2}", 12, "line 2, column 2: parse error: "
 	    "invalid object key (must be a string)");
 	ck_refused("[1,\n 2 3]", 9, "line 2, column 4: parse error: after "
 	    "array element, I expect ',' or ']'");
