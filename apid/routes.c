@@ -138,9 +138,9 @@ static const struct route routes[] = {
 	{ "/v1/coordinate/node/", M_GET | R_READ, JUDGED, ep_coordinate_node,
 	    NULL },
 	{ "/v1/coordinate/update", M_PUT, JUDGED, ep_coordinate_update, NULL },
-	{ PATH_KV, M_GET | M_PUT | M_DELETE, JUDGED, ep_kv, NULL },
-	{ "/v1/disco/kv/expiring/", M_PUT | R_ALIASED | R_UPGRADE | R_EXPLAIN,
-	    JUDGED, ep_kv_ttl, PATH_KV },
+	{ PATH_KV, M_GET | M_PUT | M_DELETE | R_VALUE, JUDGED, ep_kv, NULL },
+	{ "/v1/disco/kv/expiring/", M_PUT | R_ALIASED | R_UPGRADE | R_EXPLAIN |
+	    R_VALUE, JUDGED, ep_kv_ttl, PATH_KV },
 	{ "/v1/disco/kv/age/", M_GET | R_ALIASED | R_UPGRADE | R_EXPLAIN,
 	    JUDGED, ep_key_age, PATH_KV },
 	{ "/v1/disco/kv/history/", M_GET | M_DELETE | R_ALIASED | R_LOGGED |
@@ -161,7 +161,7 @@ static const struct route routes[] = {
 	{ "/v1/session/info/", M_GET | R_READ, JUDGED, ep_session_info, NULL },
 	{ "/v1/session/node/", M_GET | R_READ, JUDGED, ep_session_node, NULL },
 	{ "/v1/session/list", M_GET | R_READ, JUDGED, ep_session_list, NULL },
-	{ "/v1/txn", M_PUT, JUDGED, ep_txn, NULL },
+	{ "/v1/txn", M_PUT | R_TXN, JUDGED, ep_txn, NULL },
 	{ "/v1/query", M_GET | M_POST | R_READ, JUDGED, ep_query, NULL },
 	{ "/v1/query/", R_READ | R_ANY_METHOD | R_SIDECAR, JUDGED,
 	    ep_query_one, NULL },

@@ -54,6 +54,7 @@ struct request {
 	bool			 params_cut;	/* There were too many. */
 	struct asker		 asker;
 	struct wbuf		 body;		/* freed after dispatch */
+	uint64_t		 dropped;	/* bytes of too large a body */
 	char			*body_name;	/* the name in a write's JSON */
 
 	/* Set by the handler. */

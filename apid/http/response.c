@@ -463,16 +463,23 @@ is_too_long(const struct request *r)
 }
 
 void
-response_send_long_head(struct MHD_Connection *conn, unsigned status)
+response_send_last(struct MHD_Connection *conn, unsigned status,
+    const char *body)
 {
 	char	*text;
 
 	xasprintf(&text, "HTTP/1.1 %u %s\r\nConnection: close\r\n"
 	    "Content-Type: text/plain; charset=utf-8\r\n"
 	    "Content-Length: %zu\r\n\r\n%s", status,
-	    MHD_get_reason_phrase_for(status), strlen(LONG_HEAD), LONG_HEAD);
+	    MHD_get_reason_phrase_for(status), strlen(body), body);
 	conn_send_last(conn, text);
 	free(text);
+}
+
+void
+response_send_long_head(struct MHD_Connection *conn, unsigned status)
+{
+	response_send_last(conn, status, LONG_HEAD);
 }
 
 enum MHD_Result

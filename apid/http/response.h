@@ -41,6 +41,9 @@ void responses_free(struct responses *);
  * limit.  That leaves room for the head of any response to a write.
  */
 bool response_has_room(struct request *);
+/* Sends a response without the library.  The caller closes the connection. */
+void response_send_last(struct MHD_Connection *, unsigned status,
+    const char *body);
 /* Refuses a long head without the library, which may have no room for that. */
 void response_send_long_head(struct MHD_Connection *, unsigned status);
 /* The same for a request, with status 414 or 431.  Returns MHD_NO, to close. */

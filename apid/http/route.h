@@ -29,7 +29,9 @@ enum route_flag {
 	R_EXPLAIN = 2048,	/* no client expects a denial without detail */
 	R_SIDECAR = 4096,	/* the port for sidecars serves GET or PUT */
 	R_ORDERED = 8192,	/* catalogd decides about an abandoned write */
-	R_SHARED = 16384	/* other hosts can get shared instances */
+	R_SHARED = 16384,	/* other hosts can get shared instances */
+	R_VALUE = 32768,	/* the body has the limit of a key's value */
+	R_TXN = 65536		/* the body has the limit of a transaction */
 };
 
 /* Handles a request, and must reply to it now or later. */

@@ -21,6 +21,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "apid/http/body_limit.h"
 #include "apid/http/caller.h"
 #include "apid/http/conn_int.h"
 #include "apid/http/handshake.h"
@@ -145,19 +146,6 @@ run_kicked(void *arg)
 
 /* ---- requests ---- */
 
-/* The configuration may allow longer values of keys, or transactions. */
-static size_t
-body_max(const struct conf_http *h)
-{
-	uint64_t	max = BODY_MAX_BYTES;
-
-	if (h->kv_max_value_size > max)
-		max = h->kv_max_value_size;
-	if (h->txn_max_req_len > max)
-		max = h->txn_max_req_len;
-	return max;
-}
-
 static struct request *
 request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
     const char *method)
@@ -174,7 +162,7 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
 	    strcmp(method, "DELETE") == 0 ? M_DELETE :
 	    strcmp(method, "POST") == 0 ? M_POST : M_OTHER;
 	r->path = path_settle(head_path(url), (r->method & M_WRITES) != 0);
-	wb_init(&r->body, body_max(&l->apid->http));
+	wb_init(&r->body, body_limit_kept(r));
 	wb_init(&r->answer, 0);
 	wb_init(&r->headers, 0);
 	if (c == NULL)
@@ -221,13 +209,6 @@ request_free(struct request *r)
 	free(r->path);
 	free(r->method_text);
 	free(r);
-}
-
-static void
-too_large(struct request *r)
-{
-	reply_text(r, 413, "Request body too large, max size: %zu bytes",
-	    body_max(&r->apid->http));
 }
 
 /* How long its header says that the body will be; 0: it does not say. */
@@ -283,10 +264,28 @@ charge_body(struct request *r)
 }
 
 /*
- * Collects the body, or hands it to a handler that takes it as it comes.  The
- * library takes no answer in the middle of a body, and nobody knows when chunks
- * end, so a client whose chunks become too many is cut off (MHD_NO).
+ * Discards a chunk of a body that is too large, so that the client can finish
+ * and read the error.  The library takes no response in the middle of a body,
+ * so a client that keeps sending gets the error directly, and is cut off.
  */
+static enum MHD_Result
+drop_chunk(struct request *r, size_t n)
+{
+	char	*error;
+
+	if (r->dropped == 0) {
+		r->dropped = r->body.len;
+		forget_body(r);
+	}
+	if ((r->dropped += n) <= DROPPED_MAX)
+		return MHD_YES;
+	error = body_limit_error(r, r->dropped);
+	response_send_last(r->conn, 413, error);
+	free(error);
+	return MHD_NO;
+}
+
+/* Collects the body, or hands it to a handler that takes it as it comes. */
 static enum MHD_Result
 take_body(struct request *r, const char *data, size_t n)
 {
@@ -297,9 +296,11 @@ take_body(struct request *r, const char *data, size_t n)
 	}
 	if (r->answered)
 		return MHD_YES;		/* refused: the answer follows it */
+	if (r->dropped > 0 || n > r->body.max - r->body.len)
+		return drop_chunk(r, n);
 	wb_bytes(&r->body, data, n);
 	charge_body(r);
-	return r->body.err ? MHD_NO : MHD_YES;
+	return MHD_YES;
 }
 
 /*
@@ -540,8 +541,8 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 		length = length_said(r);
 		if (r->begun)
 			begin(r);
-		else if (length > body_max(&l->apid->http)) {
-			too_large(r);
+		else if (length > body_limit_kept(r)) {
+			body_limit_reply(r, length);
 			if (may_cut(r, length))
 				return response_queue(r);
 		}
@@ -554,6 +555,8 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	}
 	if (r->queued)
 		return MHD_YES;
+	if (r->dropped > 0 && !r->answered)
+		body_limit_reply(r, r->dropped);
 	if (r->answered) {
 		forget_body(r);		/* the client may never read */
 		return response_queue(r);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apid/http/body_limit.h"
 #include "apid/http/reply.h"
 #include "apid/http/route.h"
 #include "apid/rpc/call.h"
@@ -17,8 +18,6 @@
 #include "common/codec/msgpack.h"
 #include "common/model/lease.h"
 #include "common/types/kv_session.h"
-
-#define VALUE_MAX_DEFAULT 524288
 
 static bool
 has(const struct request *r, const char *param)
@@ -149,22 +148,6 @@ apply(struct request *r, struct kvs_request *q, const char *op)
 	schema_clear(&kvs_request_schema, q);
 }
 
-static bool
-refuse_large(struct request *r)
-{
-	uint64_t	max = r->apid->http.kv_max_value_size;
-
-	if (max == 0)
-		max = VALUE_MAX_DEFAULT;
-	if (r->body.len <= max)
-		return false;
-	add_header(r, "Connection", "close");
-	reply_text(r, 413, "Request body(%zu bytes) too large, max size: %llu "
-	    "bytes. See https://www.consul.io/docs/agent/options.html"
-	    "#kv_max_value_size.", r->body.len, (unsigned long long)max);
-	return true;
-}
-
 static void
 put(struct request *r, int64_t ttl_ns)
 {
@@ -177,7 +160,8 @@ put(struct request *r, int64_t ttl_ns)
 	if (refuse_keyless(r) ||
 	    refuse_conflict(r, excluding, NELEM(excluding)) ||
 	    number(r, "flags", &q.entry.flags) == -1 ||
-	    number(r, "cas", &q.entry.modify_index) == -1 || refuse_large(r))
+	    number(r, "cas", &q.entry.modify_index) == -1 ||
+	    body_limit_refuse(r))
 		return;
 	if (has(r, "cas"))
 		op = "cas";

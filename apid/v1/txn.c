@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "apid/http/body.h"
+#include "apid/http/body_limit.h"
 #include "apid/http/json_errors.h"
 #include "apid/http/reply.h"
 #include "apid/rpc/call.h"
@@ -20,8 +21,6 @@
 #include "common/types/kv_session.h"
 
 #define OPS_MAX		128
-#define SIZE_DEFAULT	524288
-#define SEE "See https://www.consul.io/docs/agent/options.html#"
 
 /* In the API, the fields of a key stand beside the verb. */
 #define KV_BODY(F, T)							\
@@ -48,32 +47,6 @@ SCHEMA_DECLARE(ops_body, OPS_BODY)
 SCHEMA_DEFINE(ops_body, OPS_BODY)
 
 /* ---- the body ---- */
-
-static uint64_t
-value_max(const struct request *r)
-{
-	const struct conf_http	*h = &r->apid->http;
-
-	return h->kv_max_value_size != 0 ? h->kv_max_value_size : SIZE_DEFAULT;
-}
-
-static bool
-refuse_large(struct request *r)
-{
-	const struct conf_http	*h = &r->apid->http;
-	uint64_t		 max;
-
-	max = h->txn_max_req_len != 0 ? h->txn_max_req_len : SIZE_DEFAULT;
-	if (max < value_max(r))
-		max = value_max(r);
-	if (r->body.len <= max)
-		return false;
-	add_header(r, "Connection", "close");
-	reply_text(r, 413, "Request body(%zu bytes) too large, max size: %llu "
-	    "bytes. " SEE "txn_max_req_len.", r->body.len,
-	    (unsigned long long)max);
-	return true;
-}
 
 /* Makes {"Ops": list} of a list. */
 static struct json *
@@ -277,11 +250,11 @@ check_values(struct request *r, struct ops_body *b)
 		if (s != NULL && !body_ports(r, &s->service))
 			return false;
 		k = b->ops.item[i].kv;
-		if (k == NULL || k->value.n <= value_max(r))
+		if (k == NULL || k->value.n <= body_limit_value(r))
 			continue;
 		reply_text(r, 413, "Value for key \"%s\" is too large "
 		    "(%zu > %llu bytes)", str_or(k->key, ""), k->value.n,
-		    (unsigned long long)value_max(r));
+		    (unsigned long long)body_limit_value(r));
 		return false;
 	}
 	return true;
@@ -295,7 +268,7 @@ ep_txn(struct request *r)
 	bool			writes = false;
 	size_t			i;
 
-	if (refuse_large(r) || read_ops(r, &b) == -1)
+	if (body_limit_refuse(r) || read_ops(r, &b) == -1)
 		return;
 	if (b.ops.n > OPS_MAX) {
 		reply_text(r, 413, "Transaction contains too many operations "

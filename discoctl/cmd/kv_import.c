@@ -217,7 +217,7 @@ read_entries(const char *arg)
 	size_t		 len;
 	unsigned	 odd;
 
-	if ((data = data_of(arg, &len, "Error!")) == NULL)
+	if ((data = list_of_argument(arg, &len, "Error!")) == NULL)
 		return NULL;
 	data = text_take(data, &len, &odd);
 	if (odd > 0) {

@@ -240,9 +240,11 @@ long long number_of(const struct json *, const char *key);
 char *data_of(const char *arg, size_t *len, const char *what);
 /* The same for text, which may have a byte order mark or be in UTF-16. */
 char *text_of_argument(const char *arg, size_t *len, const char *what);
+/* Like data_of(), but a JSON list of objects may exceed one request's size. */
+char *list_of_argument(const char *arg, size_t *len, const char *what);
 /*
- * Returns the limit in bytes for such data and for a response: a quarter of the
- * physical memory, but at least 256 MiB.
+ * Returns the limit in bytes for such a list and for a response: a quarter of
+ * the physical memory, but at least 256 MiB.
  */
 size_t data_max(void);
 
