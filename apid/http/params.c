@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "apid/http/params.h"
 #include "common/base/util.h"
@@ -79,6 +80,20 @@ params_get(const struct params *p, const char *key)
 		if (strcmp(p->item[i].key, key) == 0)
 			return p->item[i].val;
 	return NULL;
+}
+
+bool
+params_flag(const struct params *p, const char *key)
+{
+	static const char *const	 off[] = {
+		"false", "f", "0", "no", "off"
+	};
+	const char			*value = params_get(p, key);
+
+	for (size_t i = 0; value != NULL && i < NELEM(off); i++)
+		if (strcasecmp(value, off[i]) == 0)
+			return false;
+	return value != NULL;
 }
 
 void

@@ -24,6 +24,11 @@ bool params_parse(struct params *, char *query);
 void params_clear(struct params *);
 /* First value, or NULL when the key is absent. */
 const char *params_get(const struct params *, const char *key);
+/*
+ * Returns true if the key is present, unless its value is a word such as
+ * "false".  Use it where a flag makes a request destroy more.
+ */
+bool params_flag(const struct params *, const char *key);
 /* Renames the key `alias` to `key`, unless that key is present too. */
 void params_alias(struct params *, const char *alias, const char *key);
 /* All values of a key that may be repeated. */

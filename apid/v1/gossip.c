@@ -179,7 +179,7 @@ ep_agent_force_leave(struct request *r)
 	struct gossip_force_leave	q = { 0 };
 
 	str_set(&q.node, r->tail);
-	q.prune = params_get(&r->params, "prune") != NULL;
+	q.prune = params_flag(&r->params, "prune");
 	q.wan = params_get(&r->params, "wan") != NULL;
 	ask_gossipd(r, "Gossip.ForceLeave", &gossip_force_leave_schema, &q,
 	    done_empty);

@@ -181,12 +181,13 @@ delete(struct request *r)
 {
 	static const char *const	excluding[] = { "recurse", "cas" };
 	struct kvs_request		q = { 0 };
+	bool				recurse;
 
-	if (refuse_conflict(r, excluding, NELEM(excluding)) ||
-	    (!has(r, "recurse") && refuse_keyless(r)) ||
-	    number(r, "cas", &q.entry.modify_index) == -1)
+	recurse = params_flag(&r->params, "recurse");
+	if ((recurse ? refuse_conflict(r, excluding, NELEM(excluding)) :
+	    refuse_keyless(r)) || number(r, "cas", &q.entry.modify_index) == -1)
 		return;
-	apply(r, &q, has(r, "recurse") ? "delete-tree" :
+	apply(r, &q, recurse ? "delete-tree" :
 	    has(r, "cas") ? "delete-cas" : "delete");
 }
 

@@ -105,7 +105,7 @@ history_purge(struct request *r, bool recurse)
 void
 ep_key_history(struct request *r)
 {
-	bool	recurse = params_get(&r->params, "recurse") != NULL;
+	bool	recurse = params_flag(&r->params, "recurse");
 
 	if (!recurse && !require_name(r, "key name"))
 		return;
@@ -202,7 +202,7 @@ tree_rollback(struct request *r, uint64_t version)
 void
 ep_key_rollback(struct request *r)
 {
-	bool		recurse = params_get(&r->params, "recurse") != NULL;
+	bool		recurse = params_flag(&r->params, "recurse");
 	uint64_t	version = 0;
 
 	if (!recurse && r->method == M_GET)

@@ -288,6 +288,41 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	return rc == 0 ? 0 : 1;
 }
 
+/* Returns true if -reason is among the options before that argument. */
+static bool
+follows_reason(char *const *argv, const char *argument)
+{
+	const char	*name;
+
+	for (; *argv != argument; argv++) {
+		name = *argv + strspn(*argv, "-");
+		if (name != *argv && strncmp(name, "reason", 6) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Takes the argument argv[a] as the ID of a service.  After -reason, arguments
+ * are the rest of a reason without quotes, and "-enable true" is a flag with
+ * its value.  Returns false after an error.
+ */
+static bool
+take_service(int argc, char **argv, int a, const char **service)
+{
+	if (a == argc || follows_reason(argv, argv[a]))
+		return true;
+	if (strcasecmp(argv[a], "true") == 0 && ++a == argc)
+		return true;
+	if (argc - a > 1) {
+		fprintf(stderr, "Too many arguments (expected 1, got %d); give "
+		    "one service ID, and a reason with -reason\n", argc - a);
+		return false;
+	}
+	*service = argv[a];
+	return true;
+}
+
 int
 cmd_maint(struct ctl *c, int argc, char **argv)
 {
@@ -317,10 +352,13 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		  "agent continues to wait after that time.", NULL },
 		{ 0 }
 	};
-	int			 rc;
+	int			 a, rc;
 
-	if (options_first(c, opts, argc, argv, &rc) == -1)
+	if ((a = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
+	if (service == NULL && (enable || disable) &&
+	    !take_service(argc, argv, a, &service))
+		return 1;
 	if (enable && disable)
 		bad = "Only one of -enable or -disable may be provided";
 	else if (!enable && reason != NULL)

@@ -429,6 +429,29 @@ delay_for(uint64_t retries)
 	return ms < LOCK_DELAY_MAX_MS ? ms : LOCK_DELAY_MAX_MS;
 }
 
+/*
+ * Returns the words after the prefix, or NULL after an error.  A shell would
+ * take a leading dash for its own option, and run nothing.
+ */
+static char **
+command_of(char **args)
+{
+	char	**command = *args != NULL ? args + 1 : args;
+
+	if (*command != NULL && strcmp(*command, "--") == 0)
+		command++;
+	if (*command == NULL)
+		fprintf(stderr, "Key prefix and child command must be "
+		    "specified\n");
+	else if (**command == '-')
+		fprintf(stderr, "The command cannot start with \"%.*s\"; put "
+		    "options before the key prefix\n",
+		    (int)strcspn(*command, "="), *command);
+	else
+		return command;
+	return NULL;
+}
+
 int
 cmd_lock(struct ctl *c, int argc, char **argv)
 {
@@ -466,11 +489,8 @@ cmd_lock(struct ctl *c, int argc, char **argv)
 
 	if ((a = options_first(c, own, argc, argv, &rc)) == -1)
 		return rc;
-	if (argc - a < 2) {
-		fprintf(stderr, "Key prefix and child command must be "
-		    "specified\n");
+	if ((r.argv = command_of(argv + a)) == NULL)
 		return 1;
-	}
 	if (r.lock.limit == 0) {
 		fprintf(stderr, "Lock holder limit must be positive\n");
 		return 1;
@@ -482,11 +502,10 @@ cmd_lock(struct ctl *c, int argc, char **argv)
 		return 1;
 	}
 	r.lock.prefix = prefix = clean_prefix(argv[a]);
-	line = joined(argv + a + 1);
+	line = joined(r.argv);
 	xasprintf(&name, "Consul lock for '%s' at '%s'", line, r.lock.prefix);
 	if (str_empty(r.lock.name))
 		r.lock.name = name;
-	r.argv = argv + a + 1;
 	r.lock.delay_ms = delay_for(r.retries);
 	/* A lock is always read from the leader. */
 	c->target.stale = 0;

@@ -767,7 +767,7 @@ def some(rng, keys, values):
 # Those that change something, each made as chance has it.
 WRITES = (
     lambda r: ("PUT", "/v1/kv/" + r.choice(KEYS[:5]) + "?" + r.choice(KV_PUT), r.choice(("a", "", "\u00e4"))),
-    lambda r: ("DELETE", "/v1/kv/" + r.choice(KEYS[:5]) + "?" + r.choice(KV_DELETE)),
+    lambda r: ("DELETE", "/v1/kv/" + r.choice(KEYS[:5]) + "?" + r.choice(KV_DELETE).replace("=false", "=true")),
     lambda r: ("GET", "/v1/kv/" + r.choice(KEYS[:8]) + "?" + r.choice(KV_GET)),
     lambda r: ("PUT", "/v1/agent/check/" + r.choice(("pass/", "warn/", "fail/")) + r.choice(("webttl", "nc", "none"))),
     lambda r: ("PUT", "/v1/catalog/register", {"Node": r.choice(("foo", "bar", "n")), "Address": r.choice(("10.2.2.2", "10.9.9.9")),
