@@ -263,7 +263,7 @@ static const struct route routes[] = {
 	{ "/v1/acl/token/", M_GET | M_PUT | M_DELETE | R_READ | R_LOGGED |
 	    R_SECRET_TAIL, JUDGED, ep_acl_token, "token" },
 	{ "/v1/disco/acl/explain/", M_GET, ACL_READ, ep_acl_explain, NULL },
-	{ "/v1/internal/acl/authorize", M_POST, JUDGED, ep_acl_authorize,
+	{ PATH_AUTHORIZE, M_POST, JUDGED, ep_acl_authorize,
 	    NULL },
 	{ "/v1/agent/token/", M_PUT | R_LOGGED, AGENT_WRITE, ep_agent_token,
 	    NULL },
@@ -433,9 +433,10 @@ refuse_on_sidecar_port(struct request *r)
 static bool
 refuse_write_of_watch(struct request *r)
 {
-	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET)
+	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET ||
+	    strcmp(r->path, PATH_AUTHORIZE) == 0)
 		return false;
-	reply_text(r, 403, "A watch can send only GET requests");
+	reply_text(r, 403, "A watch can only read");
 	return true;
 }
 

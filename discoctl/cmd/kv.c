@@ -488,10 +488,25 @@ print_quoted(const char *s)
 	jw_free(jw);
 }
 
+/* Returns false after an error if the token could read none of the keys. */
+static bool
+check_export(struct ctl *c, const char *key, const struct answer *ans)
+{
+	const struct list_names	 keys = { SCOPE_SERVERS, "key",
+				    key + strspn(key, "/"), true };
+
+	if (first(ans) == NULL && permission_hides_all(c, &keys, ans, false,
+	    "Error! Nothing was exported"))
+		return false;
+	if (ans->acls)
+		permission_warn_backup(c, "key", keys.name);
+	return true;
+}
+
 int
 cmd_kv_export(struct ctl *c, int argc, char **argv)
 {
-	const struct json	*e = NULL;
+	const struct json	*e;
 	struct answer		 ans;
 	const char		*key;
 	char			*path;
@@ -505,11 +520,11 @@ cmd_kv_export(struct ctl *c, int argc, char **argv)
 	rc = request_bytes(c, "GET", path, NULL, 0, "querying Consul agent",
 	    &ans);
 	free(path);
-	if (rc == -1)
+	if (rc == -1 || !check_export(c, key, &ans)) {
+		answer_free(&ans);
 		return 1;
-	permission_warn(c, SCOPE_SERVERS, "key", key);
-	if (rc == 0)
-		e = first(&ans);
+	}
+	e = first(&ans);
 	printf("[%s", e == NULL ? "" : "\n");
 	for (; e != NULL; e = e->next) {
 		printf("\t{\n\t\t\"key\": ");

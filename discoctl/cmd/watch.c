@@ -39,9 +39,12 @@
 #include "discoctl/lib/permission.h"
 
 #define PLAN_MAX	(1u << 20)
+#define NAMES_MAX	2	/* kinds of names in one result */
 
 static const struct query_pace stale_pace = { 0, 250, 15000, true };
 static const struct query_pace leader_pace = { 0, 250, 15000, false };
+
+enum result { RESULT_OTHER, RESULT_EMPTY, RESULT_HIDDEN };
 
 struct watcher {
 	struct ctl		*c;
@@ -50,6 +53,7 @@ struct watcher {
 	bool			 plan;		/* goes on whatever happens */
 	int			 agent_fd;	/* from execd, or -1 */
 	bool			 told;		/* the handler, once */
+	enum result		 previous;
 	struct query_loop	 loop;
 	unsigned long long	 index;		/* for the handler */
 	char			*last;		/* what it was told */
@@ -289,31 +293,94 @@ on_answer(struct watcher *w, const struct answer *ans)
 	return 0;
 }
 
+static void
+warn_of_hidden_rows(struct ctl *c, const struct watch *p)
+{
+	if (p->type == WATCH_KEYPREFIX)
+		permission_warn(c, SCOPE_SERVERS, "key",
+		    p->name + strspn(p->name, "/"));
+	else if (p->type == WATCH_SERVICES)
+		permission_warn(c, SCOPE_SERVERS, "service", "");
+	else if (p->type == WATCH_NODES)
+		permission_warn(c, SCOPE_SERVERS, "node", "");
+	else if (p->type == WATCH_SERVICE || p->type == WATCH_CHECKS)
+		permission_warn_instances(c, SCOPE_SERVERS, p->name);
+	else if (p->type == WATCH_EVENT)
+		permission_warn(c, SCOPE_AGENT, "event", str_or(p->name, ""));
+}
+
 /*
- * Reports an empty result that a missing permission has caused, and returns
- * true.  A token may cover only part of a list, so a list counts only if no
- * token was given.  A caller with agent:read has always got such a result.
+ * Stores the names of which a result's rows need read permission, and returns
+ * their number.  The API denies the other types itself.
  */
-static bool
-refuse_hidden(struct ctl *c, const struct watch *p, const struct json *result)
+static size_t
+names_of(const struct watch *p, struct list_names out[static NAMES_MAX])
 {
 	const char	*name = str_or(p->name, "");
-	const char	*resource = p->type == WATCH_KEYPREFIX ? "key" :
-			    p->type == WATCH_NODES ? "node" : "service";
-	bool		 named = *name != '\0' && (p->type == WATCH_SERVICE ||
-			    p->type == WATCH_CHECKS);
-	bool		 list = p->type == WATCH_KEYPREFIX ||
-			    p->type == WATCH_SERVICES || p->type == WATCH_NODES;
+	bool		 all = *name == '\0';
+	bool		 health = p->type == WATCH_SERVICE ||
+			    p->type == WATCH_CHECKS;
+	size_t		 n = 0;
 
-	name += strspn(name, "/");
-	if ((result != NULL && result->child != NULL) ||
-	    !(named || (list && !token_given(&c->target))) ||
-	    permission_test(c, SCOPE_SERVERS, resource, "read", name) !=
-	    PERMISSION_DENIED || agent_there(c) == 0)
-		return false;
-	fprintf(stderr, "The watch needs a token with %s:read on \"%s\".\n",
-	    resource, name);
-	return true;
+	if (p->type == WATCH_KEYPREFIX)
+		out[n++] = (struct list_names){ SCOPE_SERVERS, "key",
+		    name + strspn(name, "/"), true };
+	if (p->type == WATCH_EVENT)
+		out[n++] = (struct list_names){ SCOPE_AGENT, "event", name,
+		    all };
+	if (p->type == WATCH_SERVICES || (health && !all))
+		out[n++] = (struct list_names){ SCOPE_SERVERS, "service", name,
+		    all };
+	if (p->type == WATCH_NODES || health)
+		out[n++] = (struct list_names){ SCOPE_SERVERS, "node", "",
+		    true };
+	return n;
+}
+
+static bool
+is_empty(const struct answer *ans)
+{
+	return ans->json == NULL || ans->json->child == NULL;
+}
+
+/*
+ * Prints an error and returns true if the result is empty and the token could
+ * get no other.  The header for filtered results cannot decide that, because it
+ * is also set when the part that the token may read is empty.
+ */
+static bool
+is_hidden(struct watcher *w, const struct answer *ans, const char *what)
+{
+	struct list_names	names[NAMES_MAX];
+	size_t			n = names_of(&w->watch, names);
+
+	for (size_t i = 0; i < n && is_empty(ans); i++)
+		if (permission_hides_all(w->c, &names[i], ans,
+		    w->previous == RESULT_EMPTY, what))
+			return true;
+	return false;
+}
+
+/* Returns 0, or -1 after printing an error. */
+static int
+query(struct watcher *w, const char *path, const char *what, struct answer *ans)
+{
+	/* A key that is not there is an answer. */
+	if (request_bytes(w->c, "GET", path, NULL, 0, what, ans) == -1)
+		return -1;
+	if (is_hidden(w, ans, what)) {
+		w->previous = RESULT_HIDDEN;
+		answer_free(ans);
+		return -1;
+	}
+	/* The permission may have returned only after this response. */
+	if (w->previous == RESULT_HIDDEN && is_empty(ans)) {
+		w->previous = RESULT_OTHER;
+		answer_free(ans);
+		return query(w, path, what, ans);
+	}
+	w->previous = is_empty(ans) ? RESULT_EMPTY : RESULT_OTHER;
+	return 0;
 }
 
 static int
@@ -330,17 +397,13 @@ ask(struct watcher *w, struct answer *ans)
 		xasprintf(&what, "Error watching %s", w->title);
 	else
 		what = xstrdup("Error querying Consul agent");
-	/* A key that is not there is an answer. */
-	rc = request_bytes(w->c, "GET", path, NULL, 0, what, ans);
-	if (rc != -1 && !w->plan && !w->told &&
-	    refuse_hidden(w->c, &w->watch, ans->json)) {
-		answer_free(ans);
-		rc = -1;
-	}
+	rc = query(w, path, what, ans);
+	if (rc == 0 && ans->acls && !w->plan && !w->told)
+		warn_of_hidden_rows(w->c, &w->watch);
 	report(w, rc == -1 ? WATCH_QUERY_FAILED : WATCH_QUERY_WORKED, 0);
 	free(what);
 	free(path);
-	return rc == -1 ? -1 : 0;
+	return rc;
 }
 
 /* Whether a question can wait for the next change of what was answered. */
@@ -591,22 +654,6 @@ take_handler(struct watch *w, bool shell, int argc, char **argv)
 	w->script = wb_detach_str(&b);
 }
 
-static void
-warn_of_hidden_rows(struct ctl *c, const struct watch *p)
-{
-	if (p->type == WATCH_KEYPREFIX)
-		permission_warn(c, SCOPE_SERVERS, "key",
-		    p->name + strspn(p->name, "/"));
-	else if (p->type == WATCH_SERVICES)
-		permission_warn(c, SCOPE_SERVERS, "service", "");
-	else if (p->type == WATCH_NODES)
-		permission_warn(c, SCOPE_SERVERS, "node", "");
-	else if (p->type == WATCH_SERVICE || p->type == WATCH_CHECKS)
-		permission_warn_instances(c, SCOPE_SERVERS, p->name);
-	else if (p->type == WATCH_EVENT)
-		permission_warn(c, SCOPE_AGENT, "event", str_or(p->name, ""));
-}
-
 /* The agent serves the other types itself, with indexes of its own. */
 static bool
 may_lag(const struct watch *p)
@@ -627,8 +674,7 @@ run_watch(struct watcher *w)
 		    .dial = dial_agent, .arg = w };
 	if (p->token != NULL)
 		w->c->target.token = p->token;
-	if (!w->plan)
-		warn_of_hidden_rows(w->c, p);
+	w->c->target.datacenter = p->datacenter;
 	w->title = watch_title(p);
 	resume_position(w);
 	query_loop_init(&w->loop, may_lag(p) ? &stale_pace : &leader_pace);

@@ -48,7 +48,7 @@ struct target {
 	const char	*server_name;
 	/* Optional.  A request ends within a second once this returns true. */
 	bool		(*abandoned)(void *arg);
-	/* Optional, and only for GET.  It returns a connected socket, or -1. */
+	/* Optional, and not for files.  It returns a connected socket, or -1. */
 	int		(*dial)(void *arg);
 	void		*arg;
 };
@@ -169,6 +169,7 @@ struct answer {
 	char		*version;	/* X-Disco-Version, or NULL */
 	bool		 known_leader;	/* X-Consul-KnownLeader */
 	bool		 from_agents;	/* X-Disco-Source: degraded mode */
+	bool		 acls;		/* the agent has ACLs enabled */
 };
 
 /*
@@ -194,6 +195,8 @@ bool url_is_loopback(const char *url);
 bool token_given(const struct target *);
 /* Returns a file's first word, which the caller frees; NULL after an error. */
 char *token_of_file(const char *path);
+/* Prints a hint if the token file is empty, or the token is in quotes. */
+void token_hint(struct ctl *);
 /* A script that runs the program as "consul" gets no hints or warnings. */
 bool advice_wanted(const struct ctl *);
 /* Prints "Hint: ..." if advice is wanted, but only the first hint of a run. */

@@ -9,11 +9,18 @@
 
 #include "common/codec/h1.h"
 
+struct dialed_request {
+	const char		*method, *path;
+	const struct curl_slist	*headers;
+	const void		*body;
+	size_t			 len;
+};
+
 /*
- * Sends a GET request, feeds the response to the parser, and appends its body.
+ * Sends the request, feeds the response to the parser, and appends its body.
  * Returns NULL, or why it has failed.  The caller closes the socket.
  */
-const char *dialed_get(int fd, const char *path,
-    const struct curl_slist *headers, struct h1 *, struct wbuf *body);
+const char *dialed_send(int fd, const struct dialed_request *, struct h1 *,
+    struct wbuf *body);
 
 #endif

@@ -21,6 +21,11 @@ struct hint_response {
 };
 
 char *hint_for_response(const struct hint_response *);
+/*
+ * For a denial that the token's form explains.  filed is the token in the file.
+ * Each argument can be NULL.
+ */
+char *hint_for_token(const char *token, const char *file, const char *filed);
 /* For a request without a token that the agent on this host has denied. */
 char *hint_for_lost_socket(void);
 

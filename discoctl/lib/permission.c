@@ -89,12 +89,52 @@ permission_test_current(struct ctl *c, enum permission_scope scope,
 	    permission_test(c, scope, resource, access, name);
 }
 
+/* A client caches permissions, so it can miss a rule that has just changed. */
+static enum permission
+test_names(struct ctl *c, const struct list_names *n, bool has_leader,
+    bool unchanged)
+{
+	const char	*access = n->prefix ? "read-any" : "read";
+	enum permission	 result;
+
+	if (has_leader && n->scope == SCOPE_SERVERS) {
+		if (unchanged && query(c, n->scope, false, n->resource, access,
+		    n->name) == PERMISSION_ALLOWED)
+			return PERMISSION_ALLOWED;
+		result = query(c, n->scope, true, n->resource, access, n->name);
+		if (result != PERMISSION_UNKNOWN)
+			return result;
+	}
+	return query(c, n->scope, false, n->resource, access, n->name);
+}
+
+bool
+permission_hides_all(struct ctl *c, const struct list_names *n,
+    const struct answer *empty, bool unchanged, const char *what)
+{
+	if (!empty->acls || test_names(c, n, empty->known_leader &&
+	    !empty->from_agents, unchanged) != PERMISSION_DENIED)
+		return false;
+	say_what(what);
+	fprintf(stderr, ERR_PERMISSION_DENIED ": the request needs a token with "
+	    "%s:read on ", n->resource);
+	if (!n->prefix)
+		fprintf(stderr, "\"%s\"\n", n->name);
+	else if (*n->name == '\0')
+		fprintf(stderr, "at least one %s\n", n->resource);
+	else
+		fprintf(stderr, "at least one %s that starts with \"%s\"\n",
+		    n->resource, n->name);
+	token_hint(c);
+	return true;
+}
+
 static void
 warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
     const char *access, const char *name)
 {
-	if (c->warned || !advice_wanted(c) || permission_test(c, scope,
-	    resource, access, name) != PERMISSION_DENIED)
+	if (c->warned || permission_test(c, scope, resource, access, name) !=
+	    PERMISSION_DENIED)
 		return;
 	c->warned = true;
 	fflush(stdout);
@@ -103,20 +143,29 @@ warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
 	    "the token" : "a request without a token", resource, resource,
 	    token_given(&c->target) ? "" : " Use -token-file or "
 	    "CONSUL_HTTP_TOKEN, or run the command as root on a server.");
+	token_hint(c);
 }
 
 void
 permission_warn(struct ctl *c, enum permission_scope scope,
     const char *resource, const char *prefix)
 {
-	warn_if_denied(c, scope, resource, "read-prefix", prefix);
+	if (advice_wanted(c))
+		warn_if_denied(c, scope, resource, "read-prefix", prefix);
+}
+
+void
+permission_warn_backup(struct ctl *c, const char *resource, const char *prefix)
+{
+	warn_if_denied(c, SCOPE_SERVERS, resource, "read-prefix", prefix);
 }
 
 void
 permission_warn_instances(struct ctl *c, enum permission_scope scope,
     const char *service)
 {
-	warn_if_denied(c, scope, "service",
-	    str_empty(service) ? "read-prefix" : "read", str_or(service, ""));
+	if (advice_wanted(c))
+		warn_if_denied(c, scope, "service", str_empty(service) ?
+		    "read-prefix" : "read", str_or(service, ""));
 	permission_warn(c, scope, "node", "");
 }

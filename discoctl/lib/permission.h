@@ -36,11 +36,31 @@ enum permission permission_test(struct ctl *, enum permission_scope,
 enum permission permission_test_current(struct ctl *, enum permission_scope,
     const char *resource, const char *access, const char *name);
 
+/* The names that a list can contain. */
+struct list_names {
+	enum permission_scope	 scope;
+	const char		*resource;
+	const char		*name;
+	bool			 prefix;	/* all that start with it */
+};
+
+/*
+ * Prints an error after what, as request() does, and returns true if the caller
+ * may read none of these names.  An empty response then says nothing.  With
+ * unchanged, the caller has accepted the same response before, so the agent's
+ * cached permissions are enough to accept it again.
+ */
+bool permission_hides_all(struct ctl *, const struct list_names *,
+    const struct answer *empty, bool unchanged, const char *what);
+
 /*
  * Warns on standard error, at most once for each command, if the caller may not
  * read every "node", "service", "key" or "event" that begins with the prefix.
  */
 void permission_warn(struct ctl *, enum permission_scope, const char *resource,
+    const char *prefix);
+/* The same for a backup, which also warns a script that runs "consul". */
+void permission_warn_backup(struct ctl *, const char *resource,
     const char *prefix);
 /* The same for the instances of a service, or with NULL of all services. */
 void permission_warn_instances(struct ctl *, enum permission_scope,

@@ -13,6 +13,7 @@
 
 #include "common/base/charset.h"
 #include "common/base/util.h"
+#include "common/codec/lookalike.h"
 #include "discod/config/config_int.h"
 #include "discod/config/secrets.h"
 
@@ -95,7 +96,8 @@ read_key(const char *path, const char **why)
 }
 
 static void
-load_key(struct value *v, enum key key, const char *path, struct problems *p)
+load_key(struct value *v, enum key key, const char *path,
+    struct strs *warnings, struct problems *p)
 {
 	const char	*why;
 
@@ -103,6 +105,10 @@ load_key(struct value *v, enum key key, const char *path, struct problems *p)
 	if ((v->str = read_key(path, &why)) == NULL)
 		problem(p, v->where, "%s: cannot read the secret from %s: %s",
 		    config_keys[key].path, path, why);
+	else if (lookalike_is_quoted(v->str))
+		warning(warnings, v->where, "%s: the secret in %s is in quotes, "
+		    "which count as a part of it; remove them",
+		    config_keys[key].path, path);
 }
 
 /* The intro token's file is a key of its own, and is read for each request. */
@@ -114,7 +120,7 @@ is_configured(const struct values *vs, enum key key)
 }
 
 void
-secrets_load(struct values *vs, struct problems *p)
+secrets_load(struct values *vs, struct strs *warnings, struct problems *p)
 {
 	struct value	*v;
 	char		*path;
@@ -123,14 +129,14 @@ secrets_load(struct values *vs, struct problems *p)
 	for (i = 0; i < KEY_MAX; i++) {
 		v = &vs->v[i];
 		if (v->file != NULL)
-			load_key(v, i, v->file, p);
+			load_key(v, i, v->file, warnings, p);
 		if (!(config_keys[i].flags & KF_SECRET) ||
 		    is_configured(vs, i) ||
 		    (path = secret_credential(config_keys[i].path)) == NULL)
 			continue;
 		v->set = true;
 		str_set(&v->where, FROM_CREDENTIAL);
-		load_key(v, i, path, p);
+		load_key(v, i, path, warnings, p);
 		free(path);
 	}
 }

@@ -22,6 +22,7 @@ GROUPS = ("acl", "acl auth-method", "acl binding-rule", "acl policy", "acl role"
           "tls cert")
 
 TOKEN = "7d1c9e52-0b6a-4f38-a4c7-2e5f8d3b6a19"
+OTHER_TOKEN = "3f6b2d80-91ac-4e57-b0d3-6c4a7e15f928"
 
 
 def id_in(file):
@@ -115,6 +116,10 @@ LONG_RUNNING = {"agent": "", "monitor": "", "connect proxy": "-sidecar-for=web",
 WITHOUT_AGENT = ("agent", "version", "keygen", "validate", "tls ca create", "tls cert create",
                  "snapshot inspect", "acl translate-rules")
 
+NO_KEYS = ("""consul acl policy create -name=none -rules='key_prefix "" { policy = "deny" }' """
+           ">/dev/null && consul acl token create -policy-name=none | "
+           "sed -n 's/^SecretID: *//p' >none && ")
+
 # More situations: a name, the command, and a line for bash.
 SITUATIONS = [
     ("no command", "consul", "consul"),
@@ -156,6 +161,14 @@ SITUATIONS = [
     ("full disk", "consul -version", "consul -version >/dev/full"),
     ("closed output", "kv export", "consul kv export >&-"),
     ("closed pipe", "kv export", "exec > >(:); wait $!; consul kv export; exit"),
+    ("all hidden", "kv export", NO_KEYS + "consul kv export -token-file=none"),
+    ("all hidden", "watch", "consul watch -token-file=none -type=keyprefix -prefix=app/"),
+    ("an argument", "maint", "consul maint -disable missing"),
+    ("-- before the job", "lock", "consul lock once -- echo ran"),
+    ("late option", "lock", "consul lock once -n=2 true"),
+    ("only a description", "acl token update",
+     "consul acl token create -accessor=%s -service-identity=web >/dev/null && "
+     "consul acl token update -id=%s -description=new | grep web" % (OTHER_TOKEN, OTHER_TOKEN)),
 ]
 
 # An outcome is the exit status, followed by the streams that were not empty.
@@ -178,6 +191,15 @@ DIFFERENCES = [
                "Consul writes a file of that name, so the pipe's reader fails."),
     Difference("full disk", ("kv export", "keygen", "consul -version"), "0", "1 err",
                "Consul hides that its output was lost."),
+    Difference("all hidden", ("kv export", "watch"), "0 out", "1 err",
+               "Consul prints an empty list, as if there were no keys."),
+    Difference("an argument", ("maint",), "0 out", "1 err",
+               "The argument names a service.  Consul ignores it, and changes the whole node."),
+    Difference("-- before the job", ("lock",), "0 err", "0 out", "Consul runs nothing."),
+    Difference("late option", ("lock",), "0 err", "1 err",
+               "Consul runs nothing, and reports success."),
+    Difference("only a description", ("acl token update",), "1", "0 out",
+               "Consul removes the token's grants."),
 ]
 
 # A signal's effect is that the command "runs" on, "exits" with a status, or "dies" of it.
