@@ -4,14 +4,15 @@
  *
  *	SIGHUP		read the configuration again
  *	SIGUSR1		open the log files again
- *	SIGTERM		leave if leave_on_terminate, else stop
+ *	SIGTERM		leave if leave_on_terminate, else stop; see terminate()
  *	SIGINT		stop if skip_leave_on_interrupt, else leave
  *	SIGQUIT		stop
  *	SIGURG		look for a request of discoctl (control.h)
  *
  * Leaving goes in order: checks stop, the catalog hands over, the pools are
  * told; on a server requests drain.  A second signal ends the waiting.  The
- * exit status is 0 after a leave that went well, 1 otherwise, 2 after SIGQUIT.
+ * exit status is 0 after a leave that went well or that an upgrade made
+ * unnecessary, 2 after SIGQUIT, and otherwise 1.
  */
 #include <signal.h>
 #include <string.h>
@@ -21,12 +22,14 @@
 #include "common/base/early_signals.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "common/privsep/call.h"
 #include "common/privsep/agent_log.h"
 #include "common/privsep/control.h"
 #include "discod/children.h"
+#include "discod/config/config_int.h"
 #include "discod/control.h"
 #include "discod/dirs.h"
 #include "discod/founding.h"
@@ -253,8 +256,9 @@ on_timer(void *arg)
 
 /* ---- signals ---- */
 
+/* The status is the exit status if the agent stops without leaving. */
 static void
-end_by_signal(struct parent *p, int signo, bool leave)
+end_by_signal(struct parent *p, int signo, bool leave, int status)
 {
 	log_info("signal %d (%s)", signo, strsignal(signo));
 	p->restart = false;
@@ -268,7 +272,20 @@ end_by_signal(struct parent *p, int signo, bool leave)
 		return;
 	}
 	if (!leave || suite_leave(p) == -1)
-		suite_stop(p, signo == SIGQUIT ? 2 : 1);
+		suite_stop(p, status);
+}
+
+/* Leaving would end the sessions of a node that only restarts for an upgrade. */
+static void
+terminate(struct parent *p)
+{
+	if (p->cfg.leave_on_terminate && p->phase <= SUITE_RUNNING &&
+	    !v_set(p->cfg.values, KEY_LEAVE_ON_TERM) && program_has_successor()) {
+		log_info("the program has been replaced, so the agent stops "
+		    "without leaving the cluster");
+		end_by_signal(p, SIGTERM, false, 0);
+	} else
+		end_by_signal(p, SIGTERM, p->cfg.leave_on_terminate, 1);
 }
 
 static void
@@ -322,13 +339,13 @@ on_signal(int signo, void *arg)
 		sinks_reopen(p);
 		break;
 	case SIGTERM:
-		end_by_signal(p, signo, p->cfg.leave_on_terminate);
+		terminate(p);
 		break;
 	case SIGINT:
-		end_by_signal(p, signo, !p->cfg.skip_leave_on_interrupt);
+		end_by_signal(p, signo, !p->cfg.skip_leave_on_interrupt, 1);
 		break;
 	case SIGQUIT:
-		end_by_signal(p, signo, false);
+		end_by_signal(p, signo, false, 2);
 		break;
 	case CONTROL_SIGNAL:
 		serve_control(p);
@@ -343,6 +360,7 @@ suite_signals(struct parent *p)
 				    SIGINT, SIGQUIT, CONTROL_SIGNAL };
 	size_t			i;
 
+	program_record_path();
 	signal(SIGPIPE, SIG_IGN);
 	for (i = 0; i < NELEM(sigs); i++)
 		p->signals[i] = ev_signal_new(p->ev, sigs[i], on_signal, p);

@@ -7,8 +7,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/program.h"
@@ -21,6 +23,7 @@
 
 static const char *static_libraries;
 static char static_path[32] = "/proc/self/exe";
+static char recorded_path[PATH_MAX];
 
 void
 program_set_static(const char *libraries)
@@ -41,6 +44,38 @@ program_is_replaced(void)
 	struct stat	st;
 
 	return stat("/proc/self/exe", &st) == 0 && st.st_nlink == 0;
+}
+
+/* The path is empty if /proc is not mounted. */
+static void
+read_path(char path[PATH_MAX])
+{
+	ssize_t	n = readlink("/proc/self/exe", path, PATH_MAX - 1);
+
+	path[n == -1 ? 0 : n] = '\0';
+}
+
+void
+program_record_path(void)
+{
+	static const char	suffix[] = " (deleted)";
+	size_t			len;
+
+	read_path(recorded_path);
+	len = strlen(recorded_path);
+	if (program_is_replaced() && len > strlen(suffix))
+		recorded_path[len - strlen(suffix)] = '\0';
+}
+
+/* The link in /proc changes when an installer removes or renames the file. */
+bool
+program_has_successor(void)
+{
+	char	path[PATH_MAX];
+
+	read_path(path);
+	return strcmp(path, recorded_path) != 0 &&
+	    access(recorded_path, F_OK) == 0;
 }
 
 const char *

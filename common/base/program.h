@@ -12,6 +12,10 @@ void program_set_static(const char *libraries);
 bool program_is_static(void);
 /* Returns true if this process's file has been replaced or removed. */
 bool program_is_replaced(void);
+/* Records the path of this process's file, for program_has_successor(). */
+void program_record_path(void);
+/* Returns true if another file has taken the recorded path. */
+bool program_has_successor(void);
 /* Returns a line for each library in the static file, or NULL outside it. */
 const char *program_libraries(void);
 /*
