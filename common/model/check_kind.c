@@ -76,6 +76,18 @@ check_def_target(const struct check_def *d, enum check_kind kind)
 	return said.given ? said.target : NULL;
 }
 
+const char *
+check_def_ignored_type(const struct check_def *d)
+{
+	const enum check_kind	runs = check_def_kind(d);
+
+	for (enum check_kind k = CHECK_NONE; k < CHECK_KIND_MAX; k++)
+		if (k != runs && check_kind_probed(k) && said_of(d, k).given &&
+		    (k != CHECK_SCRIPT || runs != CHECK_DOCKER))
+			return kinds[k].name;
+	return NULL;
+}
+
 bool
 check_def_timed(const struct check_def *d)
 {

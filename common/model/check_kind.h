@@ -60,6 +60,8 @@ enum check_kind {
 enum check_kind check_def_kind(const struct check_def *);
 /* "ttl", "http", ... as the API shows it; "" when there is none. */
 const char *check_def_type(const struct check_def *);
+/* Returns the type of a test that it defines but does not run, or NULL. */
+const char *check_def_ignored_type(const struct check_def *);
 /* Does it name anything that is run at intervals? */
 bool check_def_timed(const struct check_def *);
 /* Is its follow_redirects true, false or not there? */

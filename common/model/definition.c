@@ -12,6 +12,7 @@
 #include "common/model/external.h"
 #include "common/model/proxy.h"
 #include "common/model/service_ports.h"
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/limits.h"
@@ -50,6 +51,7 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	[DEF_STATUS]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_SCRIPTS]	= { REFUSE, REFUSE, REFUSE, TAKE },
 	[DEF_MINIMUM]	= { WARN,   WARN,   TAKE,   TAKE },
+	[DEF_ONE_TEST]	= { WARN,   WARN,   TAKE,   TAKE },
 };
 
 /* Who is judged, and who hears of it. */
@@ -104,6 +106,23 @@ address_is_any(const char *a)
 	a = str_or(a, "");
 	return strcmp(a, "0.0.0.0") == 0 || strcmp(a, "::") == 0 ||
 	    strcmp(a, "[::]") == 0;
+}
+
+/* The name of a container, such as 3f2a9c1b4d5e, can begin with a digit. */
+bool
+service_address_is_valid(const char *address)
+{
+	char	*longer;
+	bool	 valid;
+
+	if (str_empty(address) || addr_is_ip(address) ||
+	    addr_is_host_name(address))
+		return true;
+	xasprintf(&longer, "%s.a", address);
+	valid = addr_is_host_name(longer) &&
+	    address[strspn(address, "0123456789.")] != '\0';
+	free(longer);
+	return valid;
 }
 
 static void
@@ -361,8 +380,15 @@ judge_scripts(const struct judge *j, const struct check_def *d)
 static void
 judge_rest(const struct judge *j, const struct check_def *d)
 {
-	int64_t	 reap = d->deregister_critical_service_after;
+	int64_t		 reap = d->deregister_critical_service_after;
+	const char	*ignored = check_def_ignored_type(d);
+	char		 why[96];
 
+	if (ignored != NULL && d->interval > 0) {
+		(void)snprintf(why, sizeof(why), "the check runs only its %s "
+		    "test, and ignores its %s test", check_def_type(d), ignored);
+		tell(j, DEF_ONE_TEST, why, "define a separate check for each");
+	}
 	if (d->interval > 0 && d->interval < INTERVAL_MIN_NS)
 		tell(j, DEF_MINIMUM, "interval below the minimum is raised to "
 		    "1s", NULL);

@@ -43,6 +43,7 @@ enum def_rule {
 	DEF_STATUS,	/* passing, warning or critical */
 	DEF_SCRIPTS,	/* this agent runs them */
 	DEF_MINIMUM,	/* of an interval */
+	DEF_ONE_TEST,	/* a check defines only the test that it runs */
 	DEF_RULES
 };
 
@@ -76,6 +77,8 @@ bool check_status_valid(const char *);
  * "" if it is reserved for the node; or NULL if it is not reserved.
  */
 const char *check_id_reserved_for(const char *id);
+/* Returns true if the address is empty, an IP address or a host name. */
+bool service_address_is_valid(const char *);
 /* NULL, or why DNS cannot be asked for a service or node of that name. */
 const char *dns_name_fault(const char *name);
 /* Is it no metadata, in why's words?  reserved: keys of Consul's own may be. */
