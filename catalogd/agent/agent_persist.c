@@ -46,6 +46,7 @@ static const struct schema_field persisted_service_fields[] = {
 	SCHEMA_ROW(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT,
 	    NULL)
 	SCHEMA_ROW(T, BOOL, , may_expose, "MayExpose", S_OMIT, NULL)
+	SCHEMA_ROW(T, STR, , spare_token, "SpareToken", S_OMIT, NULL)
 #undef T
 };
 struct schema persisted_service_schema =
@@ -57,6 +58,7 @@ static const struct schema_field persisted_check_fields[] = {
 	SCHEMA_ROW(T, PTR, file_def, chk_type, "ChkType", 0, NULL)
 	SCHEMA_ROW(T, STR, , token, "Token", 0, NULL)
 	SCHEMA_ROW(T, STR, , source, "Source", 0, NULL)
+	SCHEMA_ROW(T, STR, , spare_token, "SpareToken", S_OMIT, NULL)
 	SCHEMA_ROW(T, INT, , until, "Until", S_OMIT, NULL)
 #undef T
 };

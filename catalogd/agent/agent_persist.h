@@ -16,7 +16,9 @@
 	F(T, STR, , source, "Source", 0, NULL)				\
 	F(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT, NULL) \
 	/* Only a version that serves exposed paths writes this. */	\
-	F(T, BOOL, , may_expose, "MayExpose", S_OMIT, NULL)
+	F(T, BOOL, , may_expose, "MayExpose", S_OMIT, NULL)		\
+	/* See struct spare_token.  Versions before 1.2 skip it. */	\
+	F(T, STR, , spare_token, "SpareToken", S_OMIT, NULL)
 SCHEMA_DECLARE(persisted_service, PERSISTED_SERVICE)
 
 /* disco's own: the ports of the sidecars that files define, by their IDs. */
@@ -42,6 +44,7 @@ SCHEMA_DECLARE(persisted_claims, PERSISTED_CLAIMS)
 	F(T, PTR, check_def, chk_type, "ChkType", 0, NULL)		\
 	F(T, STR, , token, "Token", 0, NULL)				\
 	F(T, STR, , source, "Source", 0, NULL)				\
+	F(T, STR, , spare_token, "SpareToken", S_OMIT, NULL)		\
 	F(T, INT, , until, "Until", S_OMIT, NULL) /* disco's own: when a
 			maintenance mode ends, seconds since 1970 */
 SCHEMA_DECLARE(persisted_check, PERSISTED_CHECK)

@@ -98,7 +98,8 @@ static void
 stage_service(struct agent *a, const struct node_service *svc, char *token,
     const struct check_def **defs, size_t ndefs, bool replace)
 {
-	struct local_service	 s = { .svc = *svc, .token = token };
+	struct local_service	 s = { .svc = *svc, .token = token,
+				    .spare.secret = a->spare_token };
 	struct local_check	*c;
 	struct parked		*p;
 	struct new_check	 n;

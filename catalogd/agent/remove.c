@@ -90,6 +90,7 @@ service_free(struct agent *a, struct local_service *s)
 	free(s->untold.why);
 	free(s->not_shared);
 	free(s->token);
+	free(s->spare.secret);
 	free(s->by);
 	free(s->owner);
 	free(s);
@@ -104,6 +105,7 @@ check_free(struct local_check *c)
 	free(c->exposed_at);
 	free(c->untold.why);
 	free(c->token);
+	free(c->spare.secret);
 	free(c->by);
 	free(c->owner);
 	free(c);

@@ -32,6 +32,7 @@
 #include "common/proxy/envoy_settings.h"
 #include "common/proxy/gateway.h"
 #include "common/types/errors.h"
+#include "common/types/limits.h"
 #include "common/types/shared.h"
 #include "common/types/virtual.h"
 
@@ -580,6 +581,23 @@ keep_token(const struct api_request *r, char **token)
 		str_set(token, r->caller->secret);
 }
 
+/* The servers can have ACLs although this agent has none. */
+static int
+run_registration(struct api_request *r, const struct write_target *t,
+    int (*apply)(struct api_request *))
+{
+	struct agent	*a = r->api->agent;
+	const char	*secret = r->caller->secret;
+	int		 rc;
+
+	if (!a->cat.acl.enabled && !str_empty(secret) &&
+	    strlen(secret) <= LIMITS_NAME_MAX)
+		a->spare_token = (char *)(uintptr_t)secret;
+	rc = write_order_run(r, t, apply);
+	a->spare_token = NULL;
+	return rc;
+}
+
 static void
 own_by_service(struct api_request *r, const char *id)
 {
@@ -789,7 +807,7 @@ put_service(struct api_request *r)
 	const struct write_target	 t = { .kind = WRITE_SERVICE,
 	    .id = str_or(q->service.id, q->service.name) };
 
-	return write_order_run(r, &t, register_service);
+	return run_registration(r, &t, register_service);
 }
 
 static int
@@ -809,7 +827,7 @@ put_check(struct api_request *r)
 	const struct write_target	 t = { .kind = WRITE_CHECK,
 	    .id = str_or(q->id, q->name), .service_id = q->service_id };
 
-	return write_order_run(r, &t, register_check);
+	return run_registration(r, &t, register_check);
 }
 
 static int
@@ -829,7 +847,7 @@ put_maintenance(struct api_request *r)
 	const struct write_target	 t = { .kind = WRITE_MAINTENANCE,
 	    .id = q->service_id, .service_id = q->service_id };
 
-	return write_order_run(r, &t, set_maintenance);
+	return run_registration(r, &t, set_maintenance);
 }
 
 int

@@ -49,6 +49,7 @@ struct sync {
 	enum push	 push;
 	bool		 deregister;
 	bool		 retried;	/* with another token, after a denial */
+	bool		 switched;	/* to or from the spare token, after one */
 	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;

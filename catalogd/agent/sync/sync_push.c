@@ -79,7 +79,24 @@ push_begin(struct sync *s, enum push what, const char *id, uint64_t gen,
 	s->id = xstrdup(id);
 	s->gen = gen;
 	s->deregister = deregister;
-	s->retried = false;
+	s->retried = s->switched = false;
+}
+
+/* Maintenance without a token uses that of its service. */
+static struct spare_token *
+spare_of_check(struct agent *a, struct local_check *c)
+{
+	struct local_service	*l;
+
+	return c->spare.secret == NULL && c->kind == CHECK_NONE &&
+	    (l = agent_service_find(a, c->chk.service_id)) != NULL ? &l->spare :
+	    &c->spare;
+}
+
+static char *
+token_in_use(const struct spare_token *spare, char *usual)
+{
+	return spare->in_use ? spare->secret : usual;
 }
 
 /*
@@ -180,12 +197,14 @@ push_service(struct sync *s, struct local_service *l)
 	push_begin(s, PUSH_SERVICE, l->svc.id, l->gen, false);
 	request_node(s, &r);
 	r.service = &l->svc;
-	r.token = agent_token_of(a, l->token);
+	r.token = token_in_use(&l->spare, agent_token_of(a, l->token));
 	r.cause.by = l->by;
 	memset(&v, 0, sizeof(v));
 	for (c = NULL; (c = agent_check_of(a, l->svc.id, c)) != NULL;) {
 		if (c->deleted || c->in_sync ||
-		    strcmp(agent_token_of(a, c->token), r.token) != 0)
+		    strcmp(agent_token_of(a, c->token),
+		    agent_token_of(a, l->token)) != 0 ||
+		    !str_equal(spare_of_check(a, c)->secret, l->spare.secret))
 			continue;
 		bytes += check_bytes(&c->chk);
 		values += CHECK_VALUES + c->chk.service_tags.n;
@@ -274,14 +293,33 @@ next_item(struct agent *a, bool fresh_first, unsigned *least)
 	    next;
 }
 
+static void
+push_item(struct sync *s, const struct unsynced *u)
+{
+	struct agent		*a = s->agent;
+	struct local_service	*l = u->service;
+	struct local_check	*c = u->check;
+	char			*token = c != NULL ?
+	    token_in_use(spare_of_check(a, c), agent_check_token(a, c)) :
+	    token_in_use(&l->spare, agent_token_of(a, l->token));
+
+	if (c != NULL && c->deleted)
+		push_deregister(s, PUSH_CHECK, c->chk.check_id, token, c->gen,
+		    c->by);
+	else if (c != NULL)
+		push_check(s, c, token);
+	else if (l->deleted)
+		push_deregister(s, PUSH_SERVICE, l->svc.id, token, l->gen, l->by);
+	else
+		push_service(s, l);
+}
+
 /* Ends the run when there is nothing. */
 void
 sync_next(struct sync *s, uint64_t now)
 {
-	struct local_service	*l;
-	struct local_check	*c;
-	struct unsynced		*u;
-	unsigned		 failures;
+	struct unsynced	*u;
+	unsigned	 failures;
 
 	str_set(&s->owner, NULL);
 	if (!s->stopped && !s->agent->node_in_sync) {
@@ -299,20 +337,9 @@ sync_next(struct sync *s, uint64_t now)
 		s->changed = true;
 		return;
 	}
-	l = u->service;
-	c = u->check;
 	str_set(&s->owner, owner_of(u));
 	fair_queue_end_turn(&u->item);
-	if (c != NULL && c->deleted)
-		push_deregister(s, PUSH_CHECK, c->chk.check_id,
-		    agent_check_token(s->agent, c), c->gen, c->by);
-	else if (c != NULL)
-		push_check(s, c, agent_check_token(s->agent, c));
-	else if (l->deleted)
-		push_deregister(s, PUSH_SERVICE, l->svc.id,
-		    agent_token_of(s->agent, l->token), l->gen, l->by);
-	else
-		push_service(s, l);
+	push_item(s, u);
 }
 
 /* ---- what became of it ---- */
@@ -489,6 +516,34 @@ retry_as_default(struct sync *s)
 	return true;
 }
 
+/*
+ * Switches between the usual and the spare token after a denial.  If both are
+ * denied, the spare one is tried last, because the log reports its error.
+ */
+static bool
+switch_token(struct sync *s)
+{
+	struct local_service	*l = NULL;
+	struct local_check	*c = NULL;
+	struct spare_token	*spare;
+
+	if (s->push == PUSH_SERVICE)
+		l = agent_service_any(s->agent, s->id);
+	else if (s->push == PUSH_CHECK)
+		c = agent_check_any(s->agent, s->id);
+	if (s->retried || (l == NULL && c == NULL))
+		return false;
+	spare = l != NULL ? &l->spare : spare_of_check(s->agent, c);
+	if (spare->secret == NULL)
+		return false;
+	spare->in_use = !spare->in_use;
+	if (s->switched && !spare->in_use)
+		return false;
+	push_item(s, l != NULL ? &l->out : &c->out);
+	s->switched = true;
+	return true;
+}
+
 /* Says it if it is new, with the token that lacks the right. */
 static void
 say_refused(struct sync *s, const struct refusal *r, const char *why,
@@ -518,12 +573,12 @@ refused(struct sync *s, const char *error, uint64_t now)
 		r.resource = ACL_NODE;
 		r.name = a->conf.node_name;
 	} else if (l != NULL) {
-		r.own = l->token;
+		r.own = str_or(l->spare.secret, l->token);
 		r.container = l->source == AGENT_CONTAINER;
 		r.resource = ACL_SERVICE;
 		r.name = str_or(l->svc.service, s->id);
 	} else if (c != NULL) {
-		r.own = c->token;
+		r.own = str_or(spare_of_check(a, c)->secret, c->token);
 		r.or_else = agent_check_fallback(c);
 		r.container = c->source == AGENT_CONTAINER;
 		r.resource = str_empty(c->chk.service_name) ? ACL_NODE :
@@ -660,6 +715,8 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 		failure_told(s, error, now);
 		return;
 	}
+	if (error != NULL && err_is_denial(error) && switch_token(s))
+		return;
 	if (error == NULL) {
 		s->held = 0;
 		if (s->deregister)
