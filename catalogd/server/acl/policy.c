@@ -411,7 +411,6 @@ acl_policy_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 	if (!acl_id_fits(req->id, "policy", r))
 		return;
 	if ((p = store_acl_policy(srv->store, req->id)) == NULL) {
-		r->absent = true;
 		mp_str(&r->body, "");
 		return;
 	}
@@ -627,7 +626,6 @@ acl_role_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 	if (!acl_id_fits(req->id, "role", r))
 		return;
 	if ((role = store_acl_role(srv->store, req->id)) == NULL) {
-		r->absent = true;
 		mp_str(&r->body, "");
 		return;
 	}

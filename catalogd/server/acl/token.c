@@ -518,10 +518,9 @@ acl_token_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 	else if (strcmp(req->id, ACL_TOKEN_ANONYMOUS) == 0)
 		reply_error(r, "Delete operation not permitted on the anonymous "
 		    "token");
-	else if ((t = store_acl_accessor(srv->store, req->id)) == NULL) {
-		r->absent = true;
+	else if ((t = store_acl_accessor(srv->store, req->id)) == NULL)
 		mp_str(&r->body, "");
-	} else if (strcmp(t->secret, str_or(req->token, "")) == 0)
+	else if (strcmp(t->secret, str_or(req->token, "")) == 0)
 		reply_error(r, "Deletion of the request's authorization token "
 		    "is not permitted");
 	else

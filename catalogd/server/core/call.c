@@ -1,5 +1,6 @@
 /*
- * The end of a call, its timer, and holding it until there is a leader.
+ * The end of a call, its timer, and making it wait for a leader or for a
+ * confirmation of this one.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "catalogd/server/core/backpressure.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/call.h"
+#include "catalogd/server/core/method.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
@@ -25,6 +27,15 @@ call_forget_request(struct server_call *c)
 	schema_clear(c->schema, c->req);
 	free(c->req);
 	c->req = NULL;
+}
+
+static void
+drop_conclusion(struct server_call *c)
+{
+	if (c->conclusion != NULL)
+		reply_clear(c->conclusion);
+	free(c->conclusion);
+	c->conclusion = NULL;
 }
 
 void
@@ -47,6 +58,7 @@ call_free(struct server_call *c)
 		c->job_free(c->job);
 	free(c->last_error);
 	shared_drop(c->result);
+	drop_conclusion(c);
 	call_forget_request(c);
 	free(c->body);
 	free(c);
@@ -102,6 +114,53 @@ call_end(struct server_call *c, struct reply *r)
 	} else if (fn != NULL)
 		fn(CALL_OK, NULL, r->body.p, r->body.len, arg);
 	reply_clear(r);
+}
+
+bool
+call_is_unconfirmed_write(const struct server_call *c)
+{
+	return c->how->write != NULL && !c->how->best_effort && !c->confirmed &&
+	    !replica_alone(c->srv->replica);
+}
+
+void
+call_confirm(struct server_call *c)
+{
+	/* A write may have changed the decoded request. */
+	if (c->how->write != NULL) {
+		call_forget_request(c);
+		schema_clear(&query_head_schema, &c->head);
+	}
+	c->confirm = replica_confirm(c->srv->replica);
+	call_move(c, CALL_CONFIRMING);
+}
+
+void
+call_conclude(struct server_call *c, struct reply *r)
+{
+	if (!call_is_unconfirmed_write(c)) {
+		call_end(c, r);
+		return;
+	}
+	c->conclusion = xmalloc(sizeof(*r));
+	*c->conclusion = *r;
+	quota_release(&c->reserved);
+	call_confirm(c);
+}
+
+bool
+call_send_conclusion(struct server_call *c)
+{
+	struct reply *r = c->conclusion;
+
+	if (r == NULL || !c->confirmed) {
+		drop_conclusion(c);
+		return false;
+	}
+	c->conclusion = NULL;
+	call_end(c, r);
+	free(r);
+	return true;
 }
 
 void

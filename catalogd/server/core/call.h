@@ -90,6 +90,7 @@ struct server_call {
 	bool			 confirmed;	/* leadership was confirmed */
 	bool			 handed_over;	/* the leader stepped down */
 	uint64_t		 confirm;	/* from replica_confirm() */
+	struct reply		*conclusion;	/* see call_conclude(), or NULL */
 	char			*last_error;	/* sent if the hold time ends */
 	uint64_t		 write_ns;	/* when its write ran, or 0 */
 
@@ -141,6 +142,21 @@ void calls_requeue_first(struct server *, enum call_state);
 
 /* Frees the call, passes the reply to its callback and clears the reply. */
 void call_end(struct server_call *, struct reply *);
+/*
+ * Like call_end(), for a reply that rests on this server's state and has no log
+ * entry.  A leader may have been replaced without knowing it, so the reply to a
+ * write waits in the call until a quorum has confirmed the leader.
+ */
+void call_conclude(struct server_call *, struct reply *);
+/*
+ * Ends a call whose waiting reply has been confirmed, and returns true.
+ * Otherwise it discards any such reply, and the call must run again.
+ */
+bool call_send_conclusion(struct server_call *);
+/* Returns true for a write on a leader that a quorum has yet to confirm. */
+bool call_is_unconfirmed_write(const struct server_call *);
+/* Makes the call wait for a quorum to confirm the leader, and then queues it. */
+void call_confirm(struct server_call *);
 /* Like call_end(), with another server's result, which is not copied. */
 void call_end_with(struct server_call *, const uint8_t *body, size_t len);
 /* Like call_end(), with an error.  The text is copied. */

@@ -6,6 +6,7 @@
  *	       -> confirming -> run		-> proposed -> applied: answered
  *						-> crowded: run again
  *						-> building: answered
+ *						-> confirming: answered
  *	       -> judging: its token's rights are asked for -> run
  *
  * A read that must be the leader's goes to it from any other server; one that
@@ -133,21 +134,24 @@ is_remote(const struct server_call *c)
 	    strcmp(dc, str_or(c->srv->agent.datacenter, "")) != 0;
 }
 
-/*
- * Lets the method refuse the call, or change it, as for another datacenter.
- * False: it is refused.
- */
+/* Lets the method refuse the call.  Returns true if it changed the request. */
 static bool
 call_enter(struct server_call *c, bool here, struct reply *r)
 {
-	struct wbuf w;
-	struct rbuf rb;
 	bool changed = admin_token_lend(c);
 
 	if (c->how->enter != NULL)
 		changed |= c->how->enter(c->srv, c->req, here, r);
-	if (!changed)
-		return r->error == NULL;
+	return changed;
+}
+
+/* Makes a change of the decoded request last, as for another datacenter. */
+static void
+call_encode(struct server_call *c)
+{
+	struct wbuf w;
+	struct rbuf rb;
+
 	wb_init(&w, 0);
 	schema_encode(c->schema, c->req, &w);
 	free(c->body);
@@ -156,7 +160,6 @@ call_enter(struct server_call *c, bool here, struct reply *r)
 	schema_clear(&query_head_schema, &c->head);
 	rb_init(&rb, c->body, c->len);
 	(void)schema_decode(&query_head_schema, &rb, &c->head);
-	return r->error == NULL;
 }
 
 /* Refuses a call that is wrong whatever the state of the cluster. */
@@ -175,7 +178,9 @@ call_refused(struct server_call *c, struct reply *r)
 		reply_error(r, "%s", foreign);
 		return true;
 	}
-	if (!call_enter(c, false, r))
+	if (call_enter(c, false, r))
+		call_encode(c);
+	if (r->error != NULL)
 		return true;
 	if (c->method->by == METHOD_BY_NOBODY && !is_remote(c)) {
 		reply_error(r, "%s",
@@ -294,8 +299,7 @@ call_here(struct server_call *c)
 	 */
 	if (c->how->write == NULL && !c->confirmed &&
 	    !replica_alone(srv->replica)) {
-		c->confirm = replica_confirm(srv->replica);
-		call_move(c, CALL_CONFIRMING);
+		call_confirm(c);
 		return false;
 	}
 	return true;
@@ -473,7 +477,7 @@ run_write(struct server_call *c, struct reply *r)
 
 	c->write_ns = c->write_ns != 0 ? c->write_ns : ev_hrtime();
 	if (!disk_accepts_writes(srv, r)) {
-		call_end(c, r);
+		call_conclude(c, r);
 		return;
 	}
 	if (claims_wait(c))
@@ -496,15 +500,11 @@ run_write(struct server_call *c, struct reply *r)
 		call_forget_request(c);
 		schema_clear(&query_head_schema, &c->head);
 		call_move(c, CALL_HELD);
-	} else if (r->absent && !c->confirmed && !replica_alone(srv->replica)) {
-		reply_clear(r);
-		c->confirm = replica_confirm(srv->replica);
-		call_move(c, CALL_CONFIRMING);
 	} else if (r->later != NULL)
 		call_postpone(c, r->later);
 	else if (r->error != NULL || entry.len == 0 ||
 	    !entry_admit(srv, &entry, r))
-		call_end(c, r);
+		call_conclude(c, r);
 	else if (replica_propose(srv->replica, entry.p, entry.len, c) == -1) {
 		/* Raft has stepped down, and reports that in its next turn. */
 		reply_clear(r);
@@ -532,11 +532,39 @@ call_remote(struct server_call *c)
 		forward_datacenter(c);
 }
 
+/*
+ * Runs the method's enter() on the server that is to respond.  Returns false if
+ * the call has ended, waits, or has gone to another datacenter.
+ */
+static bool
+call_enter_here(struct server_call *c, struct reply *r)
+{
+	bool changed = call_enter(c, true, r);
+
+	if (r->error != NULL) {
+		call_conclude(c, r);
+		return false;
+	}
+	/* An old state could send the write to the wrong datacenter. */
+	if (changed && call_is_unconfirmed_write(c)) {
+		call_confirm(c);
+		return false;
+	}
+	if (changed)
+		call_encode(c);
+	if (!is_remote(c))
+		return true;
+	call_remote(c);
+	return false;
+}
+
 static void
 call_run(struct server_call *c)
 {
 	struct reply r;
 
+	if (call_send_conclusion(c))
+		return;
 	memset(&r, 0, sizeof(r));
 	wb_init(&r.body, 0);
 	r.lean = c->lean;
@@ -554,17 +582,7 @@ call_run(struct server_call *c)
 		call_remote(c);
 		return;
 	}
-	if (!call_here(c))
-		return;
-	if (!call_enter(c, true, &r)) {
-		call_end(c, &r);
-		return;
-	}
-	if (is_remote(c)) {
-		call_remote(c);
-		return;
-	}
-	if (!call_judged(c, &r))
+	if (!call_here(c) || !call_enter_here(c, &r) || !call_judged(c, &r))
 		return;
 	/* The call is not held any more: its timer is free for blocking. */
 	if (!c->watching)
@@ -802,7 +820,7 @@ server_call(struct server *srv, const struct msg_call *mc,
 	c->from_dc = (mc->flags & CALL_VIA_DC) != 0;
 	c->from_api = mc->target == CALL_ANY_SERVER;
 	/* The witness is not kept, so a query that wakes needs a round. */
-	c->confirmed = c->relayed && c->method->read && srv->replica != NULL &&
+	c->confirmed = c->relayed && srv->replica != NULL &&
 	    replica_witnessed(srv->replica, &mc->witness);
 	c->client = c->from_api ? CLIENT_API : mc->client;
 	c->lean = (mc->flags & CALL_LEAN) != 0;

@@ -314,9 +314,8 @@ forward_call(struct server_call *c)
 	mc.target = CALL_SERVER;
 	mc.server = m->name;
 	mc.flags = CALL_VIA_SERVER;
-	/* A witness must be younger than its read, so none is ever reused. */
-	if (c->method->read)
-		mc.witness = replica_witness(srv->replica);
+	/* A witness must be younger than its call, so none is ever reused. */
+	mc.witness = replica_witness(srv->replica);
 	call_move(c, CALL_FORWARDED);
 	c->forward_to = leader.id;
 	c->give_up = forward_give_up;

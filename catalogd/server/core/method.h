@@ -70,7 +70,8 @@ struct server_method {
 	void	(*failover)(struct server_call *, struct reply *);
 	/*
 	 * Validates the request and builds a Raft log entry, on the leader.  If
-	 * the entry stays empty, the reply is sent immediately.
+	 * the entry stays empty, the reply is sent once a quorum has confirmed
+	 * the leader.  If none does, the next leader runs the call again.
 	 */
 	void	(*write)(struct server *, void *req, struct wbuf *entry,
 		    struct reply *);
@@ -91,6 +92,7 @@ struct server_method {
 	bool		 here;		/* any server responds, leader or not */
 	bool		 leader;	/* a read that ignores AllowStale */
 	bool		 yes;		/* a successful write returns true */
+	bool		 best_effort;	/* a write that needs no confirmation */
 	/* A read that honors AllowStale only while no leader is known. */
 	bool		 prefers_leader;
 };

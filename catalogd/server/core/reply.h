@@ -71,8 +71,6 @@ struct reply {
 	struct missing	 missing;
 	bool		 filter_ran_out; /* that is the cause of the error */
 	bool		 failover;	/* read(): try other datacenters */
-	/* write(): nothing to delete, which only a confirmed leader knows. */
-	bool		 absent;
 	const char	*later;		/* hold the call and run it again; this
 					   static text is its timeout error */
 	/*

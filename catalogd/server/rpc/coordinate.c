@@ -221,6 +221,6 @@ coordinate_node_read(struct server *srv, const void *arg,
 
 /* ---- how each is carried out ---- */
 
-WRITE_METHOD(coordinate_update, .judge = judge_coordinate)
+WRITE_METHOD(coordinate_update, .judge = judge_coordinate, .best_effort = true)
 READ_METHOD(coordinate_list_nodes)
 READ_METHOD(coordinate_node, .judge = judge_coordinate_node)
