@@ -66,6 +66,11 @@ struct acl_rules *acl_rules_parse(const char *text, enum acl_syntax,
  * ASCII, which the caller frees.
  */
 char *acl_rules_warning(const char *text, enum acl_syntax);
+/*
+ * Returns an error, which the caller frees, if an unknown rule or attribute says
+ * "deny", or else NULL.  Only new text is checked, so that stored text loads.
+ */
+char *acl_rules_lost_denial(const char *text, enum acl_syntax);
 /* Of a service's or a node's identity. */
 struct acl_rules *acl_rules_of_service(const char *service);
 struct acl_rules *acl_rules_of_node(const char *node);

@@ -17,7 +17,7 @@ enum acl_level {
  */
 struct acl_grant {
 	unsigned char	level;		/* enum acl_level */
-	bool		odd;		/* not in lower case */
+	bool		odd;		/* not in lower case, and no deny */
 };
 
 /* What all rules for one name grant.  LEVEL_NONE as the policy means no rule. */

@@ -105,10 +105,17 @@ acl_rules_add(struct acl_rules *r, enum acl_resource resource, bool prefix,
 
 /* ---- what the text says ---- */
 
+/* An attribute, which the text may set several times. */
+struct attribute {
+	char	*text;		/* the last value, or NULL */
+	bool	 denies;	/* one of the values is "deny" */
+};
+
 /* A rule as it was written. */
 struct said {
 	const struct kind	*kind;
-	char			*name, *policy, *intentions;
+	char			*name;
+	struct attribute	 policy, intentions;
 	bool			 nameless;	/* no name can be like this */
 };
 
@@ -175,19 +182,20 @@ type_of(const struct text_node *n)
 static bool
 read_text(struct reader *r, const struct text_node *m,
     const struct text_token *key, const char *field, const char *path,
-    char **text)
+    struct attribute *a)
 {
 	enum text_type	 type = m->tok.type;
 	size_t		 len;
-	char		*old = *text;
+	char		*old = a->text;
 
 	if (!is_word(key, field))
 		return true;
 	if (m->kind != TEXT_LITERAL || type == TEXT_BOOL || type == TEXT_FLOAT)
 		return refuse(r, inside(m), "%s: unknown type for string %s",
 		    path, type_of(m));
-	*text = text_value(&m->tok, &len);
-	if (r->repeated == NULL && !str_empty(old) && strcmp(old, *text) != 0) {
+	a->text = text_value(&m->tok, &len);
+	a->denies = a->denies || strcasecmp(a->text, "deny") == 0;
+	if (r->repeated == NULL && !str_empty(old) && !str_equal(old, a->text)) {
 		r->repeated = field;
 		r->repeated_line = key->line;
 	}
@@ -198,18 +206,18 @@ read_text(struct reader *r, const struct text_node *m,
 /* A field of an object; what stands for one may be the field itself. */
 static bool
 read_field(struct reader *r, const struct text_node *obj, const char *field,
-    const char *path, char **text)
+    const char *path, struct attribute *a)
 {
 	const struct text_node	*m;
 
 	if (obj->kind == TEXT_LITERAL)
-		return read_text(r, obj, &obj->key[0], field, path, text);
+		return read_text(r, obj, &obj->key[0], field, path, a);
 	for (m = obj->child; m != NULL; m = m->next)
 		if (m->nkeys > 1 && is_word(&m->key[0], field))
 			return refuse(r, &m->key[1], "%s: unknown type for "
 			    "string *ast.ObjectList", path);
 	for (m = obj->child; m != NULL; m = m->next)
-		if (!read_text(r, m, &m->key[0], field, path, text))
+		if (!read_text(r, m, &m->key[0], field, path, a))
 			return false;
 	return true;
 }
@@ -224,11 +232,9 @@ say(struct reader *r, const struct kind *k, const struct text_token *name)
 		r->said = xreallocarray(r->said, r->n == 0 ? 1 : r->n * 2,
 		    sizeof(*r->said));
 	s = &r->said[r->n++];
-	s->kind = k;
+	*s = (struct said){ .kind = k };
 	s->name = text_value(name, &len);
 	s->nameless = strlen(s->name) != len;
-	s->policy = xstrdup("");
-	s->intentions = xstrdup("");
 	return s;
 }
 
@@ -236,15 +242,15 @@ say(struct reader *r, const struct kind *k, const struct text_token *name)
 static bool
 read_said(struct reader *r, const struct text_node *body,
     const struct text_token *key, size_t nkeys, const char *field,
-    size_t index, char **text)
+    size_t index, struct attribute *a)
 {
 	char	 path[64];
 
 	(void)snprintf(path, sizeof(path), "root.%s[%zu].%s",
 	    r->said[r->n - 1].kind->word, index, field);
 	/* To Consul, key "a" "b" {} is key "a" { b = {} }. */
-	return nkeys == 2 ? read_text(r, body, key + 1, field, path, text) :
-	    read_field(r, body, field, path, text);
+	return nkeys == 2 ? read_text(r, body, key + 1, field, path, a) :
+	    read_field(r, body, field, path, a);
 }
 
 static bool
@@ -304,18 +310,16 @@ static bool
 read_word(struct reader *r, const struct kind *k, const struct text_node *root)
 {
 	struct text_token	 nobody = { .type = TEXT_IDENT, .s = "" };
-	struct said		*s;
-	char			*text = NULL, path[64];
+	struct attribute	 a = { 0 };
+	char			 path[64];
 	bool			 ok;
 
 	(void)snprintf(path, sizeof(path), "root.%s", k->word);
-	ok = read_field(r, root, k->word, path, &text);
-	if (ok && !str_empty(text)) {
-		s = say(r, k, &nobody);
-		free(s->policy);
-		s->policy = text;
-	} else
-		free(text);
+	ok = read_field(r, root, k->word, path, &a);
+	if (ok && (a.denies || !str_empty(a.text)))
+		say(r, k, &nobody)->policy = a;
+	else
+		free(a.text);
 	return ok;
 }
 
@@ -324,11 +328,11 @@ static bool
 read_own(struct reader *r, const struct text_node *root)
 {
 	const struct text_node	*m;
-	char			*id = NULL;
+	struct attribute	 id = { 0 };
 	bool			 ok;
 
 	ok = read_field(r, root, "id", "root.id", &id);
-	free(id);
+	free(id.text);
 	for (m = root->child; ok && m != NULL; m = m->next)
 		if (is_word(&m->key[0], "revision"))
 			ok = refuse(r, m->nkeys > 1 ? &m->key[1] : inside(m),
@@ -376,9 +380,16 @@ grant_of(const char *word)
 	for (i = LEVEL_READ; i < NELEM(words); i++)
 		if (strcasecmp(word, words[i]) == 0) {
 			g.level = i;
-			g.odd = strcmp(word, words[i]) != 0;
+			g.odd = i != LEVEL_DENY && strcmp(word, words[i]) != 0;
 		}
 	return g;
+}
+
+/* A deny wins among the values of an attribute, as it does among rules. */
+static struct acl_grant
+attribute_grant(const struct attribute *a)
+{
+	return grant_of(a->denies ? "deny" : str_or(a->text, ""));
 }
 
 static bool
@@ -421,20 +432,21 @@ complain(const struct said *s, const char *field, const char *value)
 static char *
 add_said(struct acl_rules *r, const struct said *s, enum acl_syntax syntax)
 {
-	struct acl_grant	 g = grant_of(s->policy);
-	struct acl_grant	 to = grant_of(s->intentions);
-	struct acl_rule		*rule;
+	const char	*policy = str_or(s->policy.text, "");
+	const char	*intentions = str_or(s->intentions.text, "");
+	struct acl_rule	*rule;
 
-	if (!is_good(g, s->kind))
-		return complain(s, "policy", s->policy);
-	if (*s->intentions != '\0' && !is_good(to, s->kind))
-		return complain(s, "intentions", s->intentions);
+	if ((*policy != '\0' || s->kind->name != NULL) &&
+	    !is_good(grant_of(policy), s->kind))
+		return complain(s, "policy", policy);
+	if (*intentions != '\0' && !is_good(grant_of(intentions), s->kind))
+		return complain(s, "intentions", intentions);
 	if (s->nameless)
 		return NULL;
 	rule = acl_rules_add(r, s->kind->resource, s->kind->prefix ||
 	    syntax == ACL_SYNTAX_OLD, s->name, LEVEL_NONE);
-	rule->grant = g;
-	rule->intentions = to;
+	rule->grant = attribute_grant(&s->policy);
+	rule->intentions = attribute_grant(&s->intentions);
 	return NULL;
 }
 
@@ -444,13 +456,13 @@ add_mesh(struct acl_rules *rules, const struct text_node *root)
 {
 	struct reader		 r = { 0 };
 	struct acl_grant	 g = { 0 };
-	char			*text = NULL;
+	struct attribute	 a = { 0 };
 
-	if (read_field(&r, root, "mesh", "root.mesh", &text) && text != NULL)
-		g = grant_of(text);
+	if (read_field(&r, root, "mesh", "root.mesh", &a))
+		g = attribute_grant(&a);
 	if (g.level != LEVEL_NONE)
 		acl_rules_add(rules, ACL_MESH, true, "", LEVEL_NONE)->grant = g;
-	free(text);
+	free(a.text);
 	free(r.why);
 }
 
@@ -461,8 +473,8 @@ reader_clear(struct reader *r)
 
 	for (i = 0; i < r->n; i++) {
 		free(r->said[i].name);
-		free(r->said[i].policy);
-		free(r->said[i].intentions);
+		free(r->said[i].policy.text);
+		free(r->said[i].intentions.text);
 	}
 	free(r->said);
 }
@@ -503,17 +515,27 @@ acl_rules_parse(const char *text, enum acl_syntax syntax, char **why)
 struct unknown {
 	struct wbuf	 names;
 	size_t		 n;
+	bool		 only_denials;
 };
 
+static bool
+contains_deny(const struct text_node *n)
+{
+	for (const struct text_node *m = n->child; m != NULL; m = m->next)
+		if (contains_deny(m))
+			return true;
+	return n->kind == TEXT_LITERAL && is_word(&n->tok, "deny");
+}
+
 static void
-add_unknown(struct unknown *u, const struct text_token *key)
+add_unknown(struct unknown *u, const struct text_node *m)
 {
 	size_t	 i, len;
 	char	*name;
 
-	if (u->n++ >= UNKNOWN_MAX)
+	if ((u->only_denials && !contains_deny(m)) || u->n++ >= UNKNOWN_MAX)
 		return;
-	name = text_value(key, &len);
+	name = text_value(&m->key[0], &len);
 	wb_str(&u->names, u->n > 1 ? ", \"" : "\"");
 	for (i = 0; i < len && i < UNKNOWN_BYTES_MAX; i++)
 		wb_u8(&u->names, name[i] >= ' ' && name[i] <= '~' ?
@@ -534,7 +556,7 @@ check_fields(struct unknown *u, const struct kind *k,
 		if (!is_word(&m->key[0], "policy") &&
 		    (k->resource != ACL_SERVICE ||
 		    !is_word(&m->key[0], "intentions")))
-			add_unknown(u, &m->key[0]);
+			add_unknown(u, m);
 }
 
 /* Later versions of Consul have these rules, so they are not misspelled. */
@@ -555,8 +577,10 @@ check_names(struct unknown *u, const struct text_node *m,
 		if (is_in_syntax(k, syntax) && is_word(&m->key[0], k->word))
 			break;
 	if (k == kinds + NELEM(kinds)) {
-		if (!is_later_rule(&m->key[0]))
-			add_unknown(u, &m->key[0]);
+		/* The old syntax lacks "acl", but never grants it either. */
+		if (!is_later_rule(&m->key[0]) &&
+		    !(u->only_denials && is_word(&m->key[0], "acl")))
+			add_unknown(u, m);
 	} else if (m->nkeys == 2)
 		check_fields(u, k, m);
 	else if (m->nkeys == 1 && m->kind == TEXT_OBJECT)
@@ -564,13 +588,14 @@ check_names(struct unknown *u, const struct text_node *m,
 			check_fields(u, k, rule);
 }
 
+/* Returns the quoted names, which the caller frees, or NULL if there are none. */
 static char *
-names_warning(const char *text, enum acl_syntax syntax)
+unknown_names(const char *text, enum acl_syntax syntax, bool only_denials)
 {
 	const struct text_node	*m;
-	struct unknown		 u = { .n = 0 };
+	struct unknown		 u = { .only_denials = only_denials };
 	struct text		 t;
-	char			*why = NULL, *names, *warning = NULL;
+	char			*why = NULL;
 
 	if (text_parse(&t, text, strlen(text), &why) == -1) {
 		free(why);
@@ -582,15 +607,35 @@ names_warning(const char *text, enum acl_syntax syntax)
 	text_clear(&t);
 	if (u.n > UNKNOWN_MAX)
 		wb_printf(&u.names, " and %zu more", u.n - UNKNOWN_MAX);
-	names = wb_detach_str(&u.names);
-	if (u.n > 0)
+	return u.n > 0 ? wb_detach_str(&u.names) : NULL;
+}
+
+static char *
+names_warning(const char *text, enum acl_syntax syntax)
+{
+	char	*names = unknown_names(text, syntax, false), *warning = NULL;
+
+	if (names != NULL)
 		xasprintf(&warning, "unknown names in the rules have no "
 		    "effect: %s; check their spelling", names);
 	free(names);
 	return warning;
 }
 
-/* Returns true if a level, such as "Deny", is not in lower case. */
+char *
+acl_rules_lost_denial(const char *text, enum acl_syntax syntax)
+{
+	char	*names = unknown_names(text, syntax, true), *error = NULL;
+
+	if (names != NULL)
+		xasprintf(&error, "Invalid ACL rules: a deny under an unknown "
+		    "name would have no effect: %s; correct the name, or remove "
+		    "the rule", names);
+	free(names);
+	return error;
+}
+
+/* Returns true if a level, such as "Read", is not in lower case. */
 static bool
 has_odd_level(const char *text, enum acl_syntax syntax)
 {
@@ -641,9 +686,10 @@ has_namespace(const char *text)
 static void
 warn_of_repeats(char **warning, const char *text, enum acl_syntax syntax)
 {
-	struct reader	 r = { 0 };
-	struct text	 t;
-	char		*mesh = NULL, line[32] = "", more[192];
+	struct reader		r = { 0 };
+	struct attribute	mesh = { 0 };
+	struct text		t;
+	char			line[32] = "", more[192];
 
 	if (text_parse(&t, text, strlen(text), &r.why) == 0) {
 		if (read_all(&r, t.root, syntax) && syntax != ACL_SYNTAX_OLD)
@@ -655,12 +701,11 @@ warn_of_repeats(char **warning, const char *text, enum acl_syntax syntax)
 		    r.repeated_line);
 	if (r.repeated != NULL) {
 		(void)snprintf(more, sizeof(more), "the attribute \"%c%s\" is "
-		    "repeated%s, and its last value counts even after \"deny\"; "
-		    "remove the other values",
+		    "repeated%s with another value; remove all but one",
 		    tolower((unsigned char)r.repeated[0]), r.repeated + 1, line);
 		add_warning(warning, more);
 	}
-	free(mesh);
+	free(mesh.text);
 	free(r.why);
 	reader_clear(&r);
 }
@@ -674,8 +719,8 @@ acl_rules_warning(const char *text, enum acl_syntax syntax)
 		add_warning(&warning, "disco has no namespaces, so the rules "
 		    "in a namespace block do not count; move them out of it");
 	if (has_odd_level(text, syntax))
-		add_warning(&warning, "write the levels deny, read, list and "
-		    "write in lower case, or any other rule for the same name "
+		add_warning(&warning, "write the levels read, list and write "
+		    "in lower case, or any other rule for the same name "
 		    "overrides them");
 	warn_of_repeats(&warning, text, syntax);
 	if (hcl_lone_return(text) > 0)

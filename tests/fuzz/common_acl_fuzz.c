@@ -80,6 +80,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ask_pieces(acl_of(text, ACL_SYNTAX_CURRENT), text);
 	ask_pieces(acl_catalog_decode(data, size), text);
 	free(acl_rules_warning(text, ACL_SYNTAX_CURRENT));
+	free(acl_rules_lost_denial(text, ACL_SYNTAX_CURRENT));
 	old = acl_of(text, ACL_SYNTAX_OLD);
 	current = acl_rules_translate(text, &why);
 	if ((current == NULL) != (why != NULL) || (old != NULL && why != NULL))

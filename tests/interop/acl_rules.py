@@ -30,6 +30,8 @@ EXCEPT = [
     (r"PARSE .*consul='no answer' \S+='Failed", "Consul's handler fails"),
     (r"""PARSE .*consul='(Invalid [a-z_ ]+ policy: )&acl\.\w+\{\w+:(".*?"), Policy:.* \S+='\1the rule \w+ \2 """,
      "both refuse the same rule; Consul prints a Go struct, and disco describes the rule in words"),
+    (r"PARSE .*consul=None disco='Invalid ACL rules: a deny under an unknown name",
+     "Consul stores a misspelled deny, which then has no effect"),
     (r"TRANSLATE .*\{\}", "Consul takes comments above an empty block for its own when it aligns it"),
 ]
 
@@ -97,7 +99,8 @@ class Judge:
 
 def level(rng, kind, odd):
     word = rng.choice(["read", "read", "write", "write", "deny"] + ["list"] * 2 * (kind == "key"))
-    return rng.choice([word] * 12 + [word.upper(), word.title()] * odd)
+    # "Deny" is left out, because only Consul lets another rule override it.
+    return rng.choice([word] * 12 + [word.upper(), word.title()] * (odd and word != "deny"))
 
 
 def rules(rng, old, odd=True):
@@ -108,7 +111,9 @@ def rules(rng, old, odd=True):
     for _ in range(rng.randrange(1, 9)):
         if rng.random() < .12:
             word = rng.choice(WORDS[old:])
-            out.append((word, None, {"policy": level(rng, word, odd)}))
+            # Only Consul lets a later value override a deny.
+            if (word, None, {"policy": "deny"}) not in out:
+                out.append((word, None, {"policy": level(rng, word, odd)}))
             continue
         kind = rng.choice(NAMED + ["key", "service", "service"])
         fields = {"policy": level(rng, kind, odd)}

@@ -97,7 +97,7 @@ END_TEST
 
 START_TEST(rule_in_capitals_gives_way_to_any_other)
 {
-	struct acl	*a = denied_but("key \"a\" { policy = \"DENY\" }"
+	struct acl	*a = denied_but("key \"a\" { policy = \"WRITE\" }"
 	    "key \"a\" { policy = \"read\" }"
 	    "key \"b\" { policy = \"WRITE\" }"
 	    "service \"b\" { policy = \"WRITE\" } acl = \"READ\"");
@@ -107,6 +107,62 @@ START_TEST(rule_in_capitals_gives_way_to_any_other)
 	ck_assert_str_eq(may(a, ACL_INTENTION, "b"), "---");
 	ck_assert_str_eq(may(a, ACL_ACL, NULL), "---");
 	acl_drop(a);
+}
+END_TEST
+
+START_TEST(a_deny_wins_in_any_case_and_place)
+{
+	static const struct { enum acl_resource of; const char *text; } t[] = {
+		{ ACL_KEY, "key a { policy = \"deny\" policy = \"write\" }" },
+		{ ACL_KEY, "key a { policy = \"Deny\" policy = \"read\" "
+		  "policy = \"write\" }" },
+		{ ACL_KEY, "{\"key\": {\"a\": {\"policy\": \"deny\", "
+		  "\"policy\": \"write\"}}}" },
+		{ ACL_KEY, "key a { policy = \"Deny\" } "
+		  "key a { policy = \"write\" }" },
+		{ ACL_KEY, "key a { policy = \"write\" } "
+		  "key a { policy = \"DENY\" }" },
+		{ ACL_INTENTION, "service a { policy = \"write\" "
+		  "intentions = \"deny\" intentions = \"\" }" },
+		{ ACL_OPERATOR, "operator = \"deny\" operator = \"write\"" },
+		{ ACL_OPERATOR, "operator = \"deny\" operator = \"\"" },
+		{ ACL_KEYRING, "keyring = \"Deny\"" },
+		{ ACL_MESH, "mesh = \"deny\" mesh = \"write\"" }
+	};
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		struct acl *a = token(ACL_DEFAULT_ALLOW,
+		    (const char *const []){ t[i].text, NULL });
+
+		ck_assert_msg(strcmp(may(a, t[i].of, "a"), "---") == 0, "%s",
+		    t[i].text);
+		acl_drop(a);
+	}
+}
+END_TEST
+
+START_TEST(a_deny_under_an_unknown_name_is_found)
+{
+	static const struct { const char *text, *name; } t[] = {
+		{ "keys_prefix \"a\" { policy = \"deny\" }", "\"keys_prefix\"" },
+		{ "{\"keys\": [{\"a\": {\"policy\": \"Deny\"}}]}", "\"keys\"" },
+		{ "kye = \"read\" operater = \"deny\"", ": \"operater\";" },
+		{ "namespace a { key b { policy = \"deny\" } }", "\"namespace\"" },
+		{ "service a { policy = \"write\" intention = \"deny\" }",
+		  "\"intention\"" },
+		{ "keys_prefix \"deny\" { policy = \"read\" }", NULL },
+		{ "key a { policy = \"deny\" } peering = \"deny\"", NULL }
+	};
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		char *e = acl_rules_lost_denial(t[i].text, ACL_SYNTAX_CURRENT);
+
+		ck_assert_msg(t[i].name == NULL ? e == NULL :
+		    strstr(str_or(e, ""), t[i].name) != NULL, "%s: %s",
+		    t[i].text, str_or(e, "no error"));
+		free(e);
+		acl_rules_drop(rules(t[i].text));
+	}
 }
 END_TEST
 
@@ -624,13 +680,13 @@ START_TEST(a_level_in_capitals_gets_a_warning)
 {
 	char	*w;
 
-	ck_assert_ptr_null(acl_rules_warning("key \"A\" { policy = \"deny\" }",
+	ck_assert_ptr_null(acl_rules_warning("key \"A\" { policy = \"Deny\" }",
 	    ACL_SYNTAX_CURRENT));
-	w = acl_rules_warning("key \"a\" { policy = \"Deny\" }",
+	w = acl_rules_warning("key \"a\" { policy = \"Read\" }",
 	    ACL_SYNTAX_CURRENT);
 	ck_assert_ptr_nonnull(strstr(w, "in lower case"));
 	free(w);
-	w = acl_rules_warning("operator = \"Deny\" kye = \"read\"",
+	w = acl_rules_warning("operator = \"Read\" kye = \"read\"",
 	    ACL_SYNTAX_CURRENT);
 	ck_assert_ptr_nonnull(strstr(w, "in lower case"));
 	ck_assert_ptr_nonnull(strstr(w, "\"kye\""));
@@ -778,6 +834,8 @@ UNIT_MAIN("common_acl",
     exact_rule_decides_before_the_longest_prefix,
     of_several_policies_deny_wins_then_write_then_list,
     rule_in_capitals_gives_way_to_any_other,
+    a_deny_wins_in_any_case_and_place,
+    a_deny_under_an_unknown_name_is_found,
     default_allows_all_but_acls,
     another_case_neither_escapes_a_rule_nor_gains_one,
     prefix_of_keys_is_writable_if_all_below_it_is,

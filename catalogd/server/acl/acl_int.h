@@ -28,6 +28,12 @@ bool acl_policy_name_fits(const char *);
 /* Returns the policy with exactly this ID, or NULL. */
 const struct acl_policy *acl_policies_find(const struct acl_policy_vec *,
     const char *id);
+/*
+ * Returns false, with an error in the reply, if the rules differ from the stored
+ * ones and contain a deny that would have no effect.  Either may be NULL.
+ */
+bool acl_denials_fit(const char *rules, const char *stored, enum acl_syntax,
+    struct reply *);
 /* Is there one with this ID, whatever its case? */
 bool acl_links_have(const struct acl_link_vec *, const char *id);
 /*

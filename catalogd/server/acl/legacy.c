@@ -145,6 +145,9 @@ check_set(const struct server *srv, const struct old_acl *acl, struct reply *r)
 		free(why);
 	} else {
 		acl_rules_drop(rules);
+		if (!acl_denials_fit(acl->rules,
+		    was != NULL ? was->rules : NULL, ACL_SYNTAX_OLD, r))
+			return;
 		why = acl_rules_warning(str_or(acl->rules, ""), ACL_SYNTAX_OLD);
 		if (why != NULL)
 			log_warnx("acl: legacy token: %s", why);

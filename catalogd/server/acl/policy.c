@@ -345,11 +345,26 @@ look_for(enum acl_resource resource, const char *name, void *arg)
 		    acl_resource_names[resource], name);
 }
 
+bool
+acl_denials_fit(const char *rules, const char *stored, enum acl_syntax syntax,
+    struct reply *r)
+{
+	char *why;
+
+	if (str_empty(rules) || str_equal(rules, stored) ||
+	    (why = acl_rules_lost_denial(rules, syntax)) == NULL)
+		return true;
+	reply_error(r, "%s", why);
+	free(why);
+	return false;
+}
+
 static bool
 rules_fit(const struct server *srv, const struct acl_policy *p,
     struct reply *r)
 {
 	struct naming x = { .srv = srv, .policy = p->name };
+	const struct acl_policy *old = store_acl_policy(srv->store, p->id);
 	struct acl_rules *rules;
 	enum acl_syntax syntax = p->syntax == 1 ? ACL_SYNTAX_OLD :
 	    ACL_SYNTAX_CURRENT;
@@ -358,15 +373,18 @@ rules_fit(const struct server *srv, const struct acl_policy *p,
 	rules = acl_rules_parse(str_or(p->rules, ""), syntax, &why);
 	if (rules == NULL)
 		reply_error(r, "%s", str_or(why, "Failed to parse ACL rules"));
-	else if (p->datacenters.n == 0 ||
-	    strs_has(&p->datacenters, srv->agent.datacenter))
-		acl_rules_each_name(rules, look_for, &x);
-	if (rules != NULL && (why = acl_rules_warning(str_or(p->rules, ""),
-	    syntax)) != NULL)
-		log_warnx("acl: policy %s: %s", p->name, why);
+	else if (acl_denials_fit(p->rules, old != NULL ? old->rules : NULL,
+	    syntax, r)) {
+		if (p->datacenters.n == 0 ||
+		    strs_has(&p->datacenters, srv->agent.datacenter))
+			acl_rules_each_name(rules, look_for, &x);
+		why = acl_rules_warning(str_or(p->rules, ""), syntax);
+		if (why != NULL)
+			log_warnx("acl: policy %s: %s", p->name, why);
+	}
 	free(why);
 	acl_rules_drop(rules);
-	return rules != NULL;
+	return r->error == NULL;
 }
 
 static void
