@@ -72,36 +72,62 @@ follow_take(enum followed what, struct follow_list *l,
 	rows_sort(rows);
 }
 
-/* What the store has, lent. */
-static struct follow_row *
-row_add(struct follow_row_vec *v, const char *id, const struct bytes *hash)
+/* These three return a row that borrows from the object. */
+static struct follow_row
+policy_row(const struct acl_policy *p)
 {
-	struct follow_row *row = VEC_ADD(v);
+	return (struct follow_row){
+		.id = p->id, .name = p->name, .description = p->description,
+		.datacenters = p->datacenters, .hash = p->hash
+	};
+}
 
-	row->id = (char *)(uintptr_t)id;
-	row->hash = *hash;
-	return row;
+static struct follow_row
+role_row(const struct acl_role *r)
+{
+	return (struct follow_row){
+		.id = r->id, .name = r->name, .description = r->description,
+		.services = r->service_identities, .nodes = r->node_identities,
+		.templated = r->templated, .hash = r->hash
+	};
+}
+
+static struct follow_row
+token_row(const struct acl_token *t)
+{
+	return (struct follow_row){
+		.id = t->accessor, .created = t->created, .name = t->name,
+		.description = t->description,
+		.services = t->service_identities, .nodes = t->node_identities,
+		.templated = t->templated, .hash = t->hash
+	};
 }
 
 static bool
 add_policy(const struct acl_policy *p, void *arg)
 {
-	row_add(arg, p->id, &p->hash);
+	struct follow_row_vec *v = arg;
+
+	*(struct follow_row *)VEC_ADD(v) = policy_row(p);
 	return true;
 }
 
 static bool
 add_role(const struct acl_role *r, void *arg)
 {
-	row_add(arg, r->id, &r->hash);
+	struct follow_row_vec *v = arg;
+
+	*(struct follow_row *)VEC_ADD(v) = role_row(r);
 	return true;
 }
 
 static bool
 add_token(const struct acl_token *t, void *arg)
 {
+	struct follow_row_vec *v = arg;
+
 	if (!t->local && !str_empty(t->accessor))
-		row_add(arg, t->accessor, &t->hash)->created = t->created;
+		*(struct follow_row *)VEC_ADD(v) = token_row(t);
 	return true;
 }
 
@@ -118,6 +144,44 @@ rows_here(enum followed what, const struct store *s, struct follow_row_vec *v)
 	rows_sort(v);
 }
 
+static uint64_t
+mix_text(uint64_t h, const char *s)
+{
+	s = str_or(s, "");
+	return hash_bytes(s, strlen(s) + 1, h);
+}
+
+static uint64_t
+mix_list(uint64_t h, const struct strs *l)
+{
+	for (size_t i = 0; i < l->n; i++)
+		h = mix_text(h, l->item[i]);
+	return hash_bytes(&l->n, sizeof(l->n), h);
+}
+
+/*
+ * Consul's hash joins the fields without separators, so it misses an edit that
+ * moves text from one field to the next.  This digest keeps them apart.  A list
+ * lacks the rules, but those are equal if the hash and all other fields are.
+ */
+static uint64_t
+fields_digest(const struct follow_row *r)
+{
+	const size_t counts[] = { r->services.n, r->nodes.n, r->templated.n };
+	uint64_t h = hash_bytes(counts, sizeof(counts), 1);
+
+	h = mix_text(mix_text(h, r->name), r->description);
+	for (size_t i = 0; i < r->services.n; i++)
+		h = mix_list(mix_text(h, r->services.item[i].service),
+		    &r->services.item[i].datacenters);
+	for (size_t i = 0; i < r->nodes.n; i++)
+		h = mix_text(mix_text(h, r->nodes.item[i].node),
+		    r->nodes.item[i].datacenter);
+	for (size_t i = 0; i < r->templated.n; i++)
+		h = mix_list(h, &r->templated.item[i].datacenters);
+	return mix_list(h, &r->datacenters);
+}
+
 /*
  * A token's hash covers neither its secret nor its expiry, so only the creation
  * time shows that it was recreated.  A missing hash matches any.
@@ -127,7 +191,8 @@ same(const struct follow_row *listed, const struct follow_row *stored)
 {
 	const struct bytes *a = &listed->hash, *b = &stored->hash;
 
-	if (gotime_ns(&listed->created) != gotime_ns(&stored->created))
+	if (gotime_ns(&listed->created) != gotime_ns(&stored->created) ||
+	    fields_digest(listed) != fields_digest(stored))
 		return false;
 	return a->n == 0 || (a->n == b->n && memcmp(a->p, b->p, a->n) == 0);
 }
@@ -163,27 +228,19 @@ count(enum followed what, const struct follow_things *t)
 	    what == FOLLOW_ROLES ? t->roles.n : t->tokens.n;
 }
 
-static const char *
-id_at(enum followed what, const struct follow_things *t, size_t i)
+static struct follow_row
+row_at(enum followed what, const struct follow_things *t, size_t i)
 {
-	return what == FOLLOW_POLICIES ? t->policies.item[i].id :
-	    what == FOLLOW_ROLES ? t->roles.item[i].id :
-	    t->tokens.item[i].accessor;
-}
-
-static const struct bytes *
-hash_at(enum followed what, const struct follow_things *t, size_t i)
-{
-	return what == FOLLOW_POLICIES ? &t->policies.item[i].hash :
-	    what == FOLLOW_ROLES ? &t->roles.item[i].hash :
-	    &t->tokens.item[i].hash;
+	return what == FOLLOW_POLICIES ? policy_row(&t->policies.item[i]) :
+	    what == FOLLOW_ROLES ? role_row(&t->roles.item[i]) :
+	    token_row(&t->tokens.item[i]);
 }
 
 void
 follow_update(enum followed what, struct follow_row_vec *rows,
     const struct strs *asked, const struct follow_things *t)
 {
-	struct follow_row *row;
+	struct follow_row *row, fetched;
 	size_t n = 0;
 
 	/* An accessor is the mark of those that did not come. */
@@ -193,14 +250,11 @@ follow_update(enum followed what, struct follow_row_vec *rows,
 		if ((row = row_find(rows, asked->item[i])) != NULL)
 			str_set(&row->accessor, "asked");
 	for (size_t i = 0; i < count(what, t); i++) {
-		row = row_find(rows, str_or(id_at(what, t, i), ""));
-		if (row == NULL)
+		fetched = row_at(what, t, i);
+		if ((row = row_find(rows, str_or(fetched.id, ""))) == NULL)
 			continue;
-		str_set(&row->accessor, NULL);
-		bytes_set(&row->hash, hash_at(what, t, i)->p,
-		    hash_at(what, t, i)->n);
-		if (what == FOLLOW_TOKENS)
-			row->created = t->tokens.item[i].created;
+		schema_clear(&follow_row_schema, row);
+		schema_copy(&follow_row_schema, row, &fetched);
 	}
 	for (size_t i = 0; i < rows->n; i++)
 		if (rows->item[i].accessor == NULL)
@@ -208,6 +262,18 @@ follow_update(enum followed what, struct follow_row_vec *rows,
 		else
 			schema_clear(&follow_row_schema, &rows->item[i]);
 	rows->n = n;
+}
+
+bool
+follow_has_links(const struct follow_things *t)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->roles.n; i++)
+		n += t->roles.item[i].policies.n;
+	for (size_t i = 0; i < t->tokens.n; i++)
+		n += t->tokens.item[i].policies.n + t->tokens.item[i].roles.n;
+	return n > 0;
 }
 
 void

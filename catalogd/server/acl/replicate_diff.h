@@ -28,6 +28,15 @@ SCHEMA_DECLARE(follow_ask, FOLLOW_ASK)
 	F(T, STR, , id, "ID", S_OPT, NULL)				\
 	F(T, STR, , accessor, "AccessorID", S_OPT, NULL)		\
 	F(T, TIME, , created, "CreateTime", S_OPT, NULL)		\
+	F(T, STR, , name, "Name", S_TOKEN_NAME, NULL)			\
+	F(T, STR, , description, "Description", S_OPT, NULL)		\
+	F(T, STRS, , datacenters, "Datacenters", S_OPT, NULL)		\
+	F(T, LIST, acl_service_identity, services, "ServiceIdentities",	\
+	    S_OPT, NULL)						\
+	F(T, LIST, acl_node_identity, nodes, "NodeIdentities", S_OPT,	\
+	    NULL)							\
+	F(T, LIST, acl_templated, templated, "TemplatedPolicies",	\
+	    S_OPT, NULL)						\
 	F(T, BYTES, , hash, "Hash", 0, NULL)
 SCHEMA_DECLARE(follow_row, FOLLOW_ROW)
 #define FOLLOW_LIST(F, T)						\
@@ -59,6 +68,8 @@ void follow_compare(enum followed, const struct store *,
  */
 void follow_update(enum followed, struct follow_row_vec *rows,
     const struct strs *asked, const struct follow_things *);
+/* Returns true if a fetched token or role links to a policy or a role. */
+bool follow_has_links(const struct follow_things *);
 /*
  * Adds to gone the accessors of stored global tokens whose secret differs from
  * the fetched one.  They must be deleted before the new tokens are written.
