@@ -406,20 +406,6 @@ read_one(struct request *r, const struct kind *k)
 	send_read(r, k, q);
 }
 
-/*
- * Each datacenter has its own auth methods, binding rules and local tokens, so
- * ignoring ?dc would change the wrong one, or leave a token valid.
- */
-static bool
-follows_dc(const struct schema *s)
-{
-	return s == &acl_token_delete_schema ||
-	    s == &acl_auth_method_set_schema ||
-	    s == &acl_auth_method_delete_schema ||
-	    s == &acl_binding_rule_set_schema ||
-	    s == &acl_binding_rule_delete_schema;
-}
-
 /* Returns a request to write, which the caller frees. */
 static void *
 write_request(struct request *r, struct schema *s)
@@ -427,7 +413,7 @@ write_request(struct request *r, struct schema *s)
 	void		*q = xcalloc(1, s->size);
 	const char	*dc = params_get(&r->params, "dc");
 
-	put_text(s, q, "Datacenter", follows_dc(s) && !str_empty(dc) ? dc :
+	put_text(s, q, "Datacenter", !str_empty(dc) ? dc :
 	    r->apid->agent.datacenter);
 	put_text(s, q, "Token", token_of(r));
 	return q;

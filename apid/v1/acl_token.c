@@ -53,15 +53,16 @@ SCHEMA_DEFINE(bootstrap_body, BOOTSTRAP_BODY)
 void
 ep_acl_bootstrap(struct request *r)
 {
-	struct acl_bootstrap_request	q = { 0 };
-	struct bootstrap_body		body = { 0 };
+	struct acl_bootstrap_request	 q = { 0 };
+	struct bootstrap_body		 body = { 0 };
+	const char			*dc = params_get(&r->params, "dc");
 
 	r->blame = BAD_BODY;
 	if (refuse_without_acls(r) || (r->body.len > 0 && body_json(r,
 	    &bootstrap_body_schema, SJ_STRICT | SJ_FOLD, &body) == -1))
 		return;
 	q.secret = body.secret;
-	str_set(&q.datacenter, r->apid->agent.datacenter);
+	str_set(&q.datacenter, !str_empty(dc) ? dc : r->apid->agent.datacenter);
 	ask_catalogd(r, "ACL.BootstrapTokens", &acl_bootstrap_request_schema,
 	    &q, first_shown);
 	schema_clear(&acl_bootstrap_request_schema, &q);

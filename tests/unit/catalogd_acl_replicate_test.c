@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"
@@ -19,6 +20,7 @@ struct pair {
 	const char	*token;		/* for replication */
 	size_t		 nlists;	/* questions for lists */
 	bool		 cut;		/* there is no way to dc1 */
+	const char	*lost;		/* a method that fails, or NULL */
 };
 
 /* ---- the way between them ---- */
@@ -45,7 +47,7 @@ on_call(const struct msg_call *m, const uint8_t *body, size_t len,
 	ck_assert_int_eq(m->target, CALL_DC);
 	ck_assert_str_eq(m->datacenter, "dc1");
 	p->nlists += strstr(m->method, "List") != NULL;
-	if (p->cut)
+	if (p->cut || str_equal(p->lost, m->method))
 		mc.method = S("ConnectCA.Roots");	/* which is refused */
 	return server_call(p->one.w.srv, &mc, body, len, fn, fn_arg);
 }
@@ -332,7 +334,104 @@ START_TEST(swapped_names_are_replicated)
 }
 END_TEST
 
+/* Creates an object, and edits it to one with the same hash. */
+static void
+edit_arrives(struct pair *p, const struct how *set, const struct how *list,
+    const char *before, const char *after)
+{
+	const char	*kind = set == &TOKEN_SET ? "ACLToken" :
+			    set == &ROLE_SET ? "Role" : "Policy";
+	const char	*key = set == &TOKEN_SET ? "AccessorID" : "ID";
+	char		*text, *id, *hash;
+
+	xasprintf(&text, "{\"%s\":{\"Name\":\"n\",%s}}", kind, before);
+	say(&p->one, set, text);
+	free(text);
+	id = member_of(&p->one, key);
+	hash = member_of(&p->one, "Hash");
+	until(p, list, id, true);
+	xasprintf(&text, "{\"%s\":{\"%s\":\"%s\",\"Name\":\"n\",%s}}", kind,
+	    key, id, after);
+	say(&p->one, set, text);
+	ck_has(&p->one, hash);
+	until(p, list, after, true);
+	free(text);
+	free(hash);
+	free(id);
+}
+
+START_TEST(an_edit_that_keeps_the_hash_is_replicated)
+{
+	const char	*service = "\"ServiceIdentities\":[{\"ServiceName\":"
+			    "\"db\",\"Datacenters\":[\"dc2\"]}]";
+	const char	*node = "\"NodeIdentities\":[{\"NodeName\":\"db\","
+			    "\"Datacenter\":\"dc2\"}]";
+	struct pair	 p;
+
+	pair_start(&p, true);
+	stage_start(&p.two);
+	until(&p, &TOKEN_LIST, p.one.accessor, true);
+	edit_arrives(&p, &TOKEN_SET, &TOKEN_LIST, service, node);
+	edit_arrives(&p, &ROLE_SET, &ROLE_LIST, service, node);
+	edit_arrives(&p, &POLICY_SET, &POLICY_LIST,
+	    "\"Rules\":\"acl = \\\"write\\\"\"",
+	    "\"Description\":\"acl = \\\"write\\\"\"");
+	pair_clear(&p);
+}
+END_TEST
+
+START_TEST(a_token_never_arrives_before_its_policy)
+{
+	uint64_t	 end = ev_hrtime() + UNIT_HANG_MS * NS_PER_MS;
+	struct pair	 p;
+
+	pair_start(&p, true);
+	say(&p.one, &POLICY_SET, "{\"Policy\":{\"Name\":\"denies\"}}");
+	say(&p.one, &ROLE_SET, "{\"Role\":{\"Name\":\"r1\",\"Policies\":"
+	    "[{\"Name\":\"denies\"}]}}");
+	say(&p.one, &TOKEN_SET, "{\"ACLToken\":{\"Description\":\"linked\","
+	    "\"Roles\":[{\"Name\":\"r1\"}]}}");
+	p.lost = "ACL.PolicyList";
+	stage_start(&p.two);
+	world_run(&p.two.w, 1000);
+	ck_assert_ptr_null(store_acl_role_named(p.two.w.srv->store, "r1"));
+	ck_assert_ptr_null(store_acl_accessor(p.two.w.srv->store,
+	    p.one.accessor));
+	p.lost = NULL;
+	while (store_acl_accessor(p.two.w.srv->store, p.one.accessor) == NULL) {
+		ck_assert(ev_hrtime() < end);
+		world_run(&p.two.w, 1);
+	}
+	say(&p.two, &ROLE_LIST, "{}");
+	ck_has(&p.two, "\"Name\":\"denies\"");
+	pair_clear(&p);
+}
+END_TEST
+
+START_TEST(a_local_token_is_deleted_without_replication)
+{
+	const char	*id = "{\"TokenID\":\"" ACCESSOR "\","
+			    "\"TokenIDType\":\"accessor\"}";
+	struct pair	 p;
+
+	pair_start(&p, true);
+	stage_start(&p.two);
+	until(&p, &TOKEN_LIST, p.one.accessor, true);
+	say(&p.two, &TOKEN_SET, "{\"Create\":true,\"ACLToken\":{\"Local\":true,"
+	    "\"AccessorID\":\"" ACCESSOR "\"}}");
+	p.token = "";
+	say(&p.two, &TOKEN_READ, id);
+	ck_has(&p.two, "\"Local\":true");
+	say(&p.two, &TOKEN_DELETE, "{\"TokenID\":\"" ACCESSOR "\"}");
+	ck_assert_ptr_null(store_acl_accessor(p.two.w.srv->store, ACCESSOR));
+	pair_clear(&p);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_acl_replicate",
+    an_edit_that_keeps_the_hash_is_replicated,
+    a_token_never_arrives_before_its_policy,
+    a_local_token_is_deleted_without_replication,
     swapped_names_are_replicated,
     a_recreated_token_gets_its_new_secret,
     clients_are_not_told_that_the_primary_has_acls_disabled,

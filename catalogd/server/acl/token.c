@@ -103,27 +103,40 @@ acl_bootstrap_tokens_write(struct server *srv, void *arg, struct wbuf *entry,
 
 /* ---- reading ---- */
 
-/*
- * Servers without tokens of their own have them all from the primary.
- * A request for another datacenter is passed on: it may have local tokens.
- */
+/* Servers without tokens of their own have them all from the primary. */
 static bool
 enter_tokens(struct server *srv, void *req, bool here, struct reply *r)
 {
-	const char *dc = *(char **)req;
-
 	(void)acl_enter(srv, req, here, r);
-	if (!str_empty(dc) &&
-	    strcmp(dc, str_or(srv->agent.datacenter, "")) != 0)
-		return false;
-	return r->error == NULL && !acl_local_tokens(srv) &&
-	    acl_enter_primary(srv, req, here, r);
+	return r->error == NULL && !acl_for_other_dc(srv, req) &&
+	    !acl_local_tokens(srv) && acl_enter_primary(srv, req, here, r);
+}
+
+/* A local token stays valid after token replication is turned off. */
+static bool
+has_local_token(const struct server *srv, const char *accessor)
+{
+	const struct acl_token *t;
+	struct id_error e;
+
+	return store_id_error(accessor, &e) == NULL &&
+	    (t = store_acl_accessor(srv->store, accessor)) != NULL && t->local;
 }
 
 static bool
 by_accessor(const struct acl_token_get *req)
 {
 	return strcmp(str_or(req->id_type, ""), "accessor") == 0;
+}
+
+static bool
+enter_token_read(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	const struct acl_token_get *req = arg;
+
+	if (by_accessor(req) && has_local_token(srv, req->id))
+		return acl_enter(srv, arg, here, r);
+	return enter_tokens(srv, arg, here, r);
 }
 
 /* Who has a secret may read what belongs to it. */
@@ -418,7 +431,8 @@ enter_token_set(struct server *srv, void *arg, bool here, struct reply *r)
 	if (!req->acl.local)
 		return acl_enter_primary(srv, arg, here, r);
 	(void)acl_enter(srv, arg, here, r);
-	if (r->error == NULL && !acl_local_tokens(srv))
+	if (r->error == NULL && !acl_for_other_dc(srv, arg) &&
+	    !acl_local_tokens(srv))
 		reply_error(r, "Local tokens are disabled");
 	return false;
 }
@@ -435,23 +449,21 @@ acl_token_set_write(struct server *srv, void *arg, struct wbuf *entry,
 
 /*
  * A token that another datacenter knows as well is the primary's, and so is one
- * that is not here: that one may be there.
+ * that is not here: that one may be there.  Only the leader can tell.
  */
 static bool
 enter_token(struct server *srv, void *arg, const char *accessor, bool here,
     struct reply *r)
 {
-	const struct acl_token *t;
 	struct id_error e;
 
-	if (enter_tokens(srv, arg, here, r))
-		return true;
-	if (r->error != NULL || !here || acl_primary(srv) ||
-	    store_id_error(accessor, &e) != NULL ||
-	    strcmp(accessor, ACL_TOKEN_ANONYMOUS) == 0)
+	(void)acl_enter(srv, arg, here, r);
+	if (r->error != NULL || !here || has_local_token(srv, accessor))
 		return false;
-	t = store_acl_accessor(srv->store, accessor);
-	return (t == NULL || !t->local) && acl_enter_primary(srv, arg, here, r);
+	if (store_id_error(accessor, &e) != NULL ||
+	    strcmp(accessor, ACL_TOKEN_ANONYMOUS) == 0)
+		return enter_tokens(srv, arg, here, r);
+	return !acl_primary(srv) && acl_enter_primary(srv, arg, here, r);
 }
 
 static bool
@@ -534,6 +546,7 @@ WRITE_METHOD(acl_bootstrap_tokens, .enter = acl_enter)
 WRITE_METHOD(acl_token_set, .enter = enter_token_set)
 WRITE_METHOD(acl_token_clone, .enter = enter_token_clone)
 WRITE_METHOD(acl_token_delete, .enter = enter_token_delete)
-READ_METHOD(acl_token_read, .enter = enter_tokens, .judge = token_read_judge)
+READ_METHOD(acl_token_read, .enter = enter_token_read,
+    .judge = token_read_judge)
 TABLE_METHOD(acl_token_list, tokens, .enter = enter_token_list)
 TABLE_METHOD(acl_token_batch_read, tokens, .enter = enter_tokens)
