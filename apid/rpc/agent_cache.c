@@ -6,7 +6,8 @@
  * growing while no server answers.
  *
  * Each token has entries of its own.  When the servers refuse it what it had
- * before, the entry goes at once, and all who wait for it are refused.
+ * before, the entry goes at once, and all who wait for it are refused.  The same
+ * happens when the token expires, which needs no server.
  *
  * An entry goes when nobody has asked for it in IDLE_MS.  When there are too
  * many entries or bytes, the one that was used longest ago goes.  Requests that
@@ -29,6 +30,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/query/query_loop.h"
+#include "common/types/acl.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 
@@ -80,6 +82,9 @@ struct cached {
 	uint64_t		 used_ms, asked_ms, retry_ms;
 	uint64_t		 idle_max_ms;
 	struct rpc_call		*call;
+	struct rpc_call		*token_call;	/* reads the token's expiry */
+	bool			 token_known;
+	int64_t			 expires_ns;	/* of the token, or 0 */
 	TAILQ_HEAD(, waiter)	 waiters;
 };
 
@@ -92,6 +97,7 @@ struct cache {
 };
 
 static void fetch(struct cached *);
+static void expire(struct cached *);
 
 /* ---- entries ---- */
 
@@ -103,6 +109,8 @@ cached_free(struct cached *c)
 	c->cache->bytes -= c->body.len;
 	if (c->call != NULL)
 		rpc_call_cancel(c->call);
+	if (c->token_call != NULL)
+		rpc_call_cancel(c->token_call);
 	asker_clear(&c->asker);
 	schema_clear(c->schema, c->q);
 	free(c->q);
@@ -123,6 +131,12 @@ find(struct cache *cache, const struct asker *asker, const char *method,
 		    asker_same(&c->asker, asker))
 			return c;
 	return NULL;
+}
+
+static bool
+is_expired(const struct cached *c)
+{
+	return c->have && c->expires_ns != 0 && ev_wall_ns() >= c->expires_ns;
 }
 
 /* Makes a place for one more entry; false: requests wait for each of them. */
@@ -153,6 +167,8 @@ on_sweep(void *arg)
 		if (TAILQ_EMPTY(&c->waiters) &&
 		    now - c->used_ms >= c->idle_max_ms)
 			cached_free(c);
+		else if (is_expired(c))
+			expire(c);
 		else if (c->call != NULL || c->once)
 			continue;
 		else if (now >= c->retry_ms)
@@ -323,6 +339,47 @@ on_failure(struct cached *c, enum call_status status, const char *error)
 		cached_free(c);
 }
 
+/* Denies the requests that wait, and frees the entry. */
+static void
+expire(struct cached *c)
+{
+	on_failure(c, CALL_ERROR, ERR_ACL_NOT_FOUND);
+}
+
+static void
+on_token(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct cached		*c = arg;
+	struct acl_authorized	 a;
+
+	(void)error;
+	c->token_call = NULL;
+	if (status != CALL_OK || schema_decode_all(&acl_authorized_schema, body,
+	    len, &a, NULL) == -1)
+		return;
+	/* There is no accessor if acl.down_policy has decided. */
+	if (!str_empty(a.accessor)) {
+		c->token_known = true;
+		c->expires_ns = a.expires_ns;
+	}
+	schema_clear(&acl_authorized_schema, &a);
+}
+
+/* A token's expiry never changes, but the default token can be replaced. */
+static void
+read_expiry(struct cached *c)
+{
+	struct apid		*a = c->cache->apid;
+	struct acl_authorize	 q = { .datacenter = a->agent.datacenter };
+
+	if (a->http.acl && c->token_call == NULL &&
+	    (!c->token_known || str_empty(c->asker.token)))
+		c->token_call = rpc_call_start(a, &c->asker, PROC_CATALOGD,
+		    "Agent.Authorize", &acl_authorize_schema, &q, FETCH_MS,
+		    on_token, c, NULL);
+}
+
 /* The duration, or all of the time there was. */
 static uint64_t
 min_ms(int64_t ns, uint64_t now)
@@ -383,6 +440,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		fetch_later(c);
 		return;
 	}
+	read_expiry(c);
 	other_rows = verdict == QUERY_RESTART ||
 	    (old_acl != 0 && c->loop.acl_version != 0 &&
 	    c->loop.acl_version != old_acl);
@@ -477,6 +535,10 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
 	wb_init(&key, 0);
 	schema_encode(schema, q, &key);
 	c = find(cache, &r->asker, method, &key);
+	if (c != NULL && is_expired(c)) {
+		expire(c);
+		c = NULL;
+	}
 	if (c == NULL && !make_room(cache)) {
 		wb_free(&key);
 		*index_at = index;

@@ -288,6 +288,7 @@ rights_make(const struct rights *r, const struct acl_token *t,
 	else
 		acl = acl_new(t->accessor, m.parts.item, m.parts.n,
 		    rights_default(r));
+	acl_set_expiry(acl, gotime_ns(&t->expires));
 	if (r->uses_mesh_rule)
 		acl_use_mesh_rule(acl);
 	make_clear(&m);

@@ -519,6 +519,18 @@ acl_accessor(const struct acl *a)
 	return a->accessor;
 }
 
+void
+acl_set_expiry(struct acl *a, int64_t ns)
+{
+	a->expires_ns = ns;
+}
+
+int64_t
+acl_expiry_ns(const struct acl *a)
+{
+	return a->expires_ns;
+}
+
 bool
 acl_is_manager(const struct acl *a)
 {

@@ -14,6 +14,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Each has its word in rules: "agent", "event" ... */
 enum acl_resource {
@@ -109,6 +110,9 @@ bool acl_is_unresolved(const struct acl *);
 struct acl *acl_hold(const struct acl *);
 void acl_drop(const struct acl *);		/* NULL is none */
 const char *acl_accessor(const struct acl *);	/* "" is nobody's */
+/* The token's expiry on the wall clock, or 0.  acl_allows() ignores it. */
+void acl_set_expiry(struct acl *, int64_t ns);
+int64_t acl_expiry_ns(const struct acl *);
 /* May it do anything?  Then rows need no look. */
 bool acl_is_manager(const struct acl *);
 /* Returns true if both were made of the same rules and the same default. */

@@ -49,6 +49,7 @@ struct acl {
 	bool			 uses_mesh_rule;
 	bool			 capitals;	/* a part has folded rules */
 	char			*accessor;
+	int64_t			 expires_ns;
 	size_t			 nparts;
 	struct acl_part		 part[];
 };

@@ -469,7 +469,8 @@ SCHEMA_DECLARE(acl_decided, ACL_DECIDED)
 /* What Agent.Authorize answers; ACL.Authorize answers the list alone. */
 #define ACL_AUTHORIZED(F, T)						\
 	F(T, LIST, acl_decided, decided, "Responses", 0, NULL)		\
-	F(T, STR, , accessor, "AccessorID", S_OPT|S_NOJSON, NULL)
+	F(T, STR, , accessor, "AccessorID", S_OPT|S_NOJSON, NULL)	\
+	F(T, INT, , expires_ns, "Expires", S_OPT|S_NOJSON, NULL)
 SCHEMA_DECLARE(acl_authorized, ACL_AUTHORIZED)
 
 /* ---- legacy ---- */

@@ -48,6 +48,12 @@ ev_now(struct ev *ev)
 	return ev->now;
 }
 
+int64_t
+ev_wall_ns(void)
+{
+	return (int64_t)loop.now * NS_PER_MS;
+}
+
 uint64_t
 ev_lag_ms(struct ev *ev)
 {

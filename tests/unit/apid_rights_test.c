@@ -4,6 +4,8 @@
  */
 #include "apid/rpc/coalesce.h"
 #include "common/base/duration.h"
+#include "common/types/acl.h"
+#include "common/types/errors.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define LARGE (1u << 20)
@@ -104,6 +106,51 @@ START_TEST(cached_answers_are_judged_anew_each_half_minute)
 	ck_assert_int_le(newest()->q.max_query_time, 30 * NS_PER_S);
 	while (nopen() > 0)
 		fail_call();
+	teardown();
+}
+END_TEST
+
+/* Caches "secret" for a token that expires in 20 seconds. */
+static void
+cache_with_brief_token(void)
+{
+	struct acl_authorized	a = { .accessor = (char []){ "a" } };
+	struct request		r;
+	struct wbuf		w = { 0 };
+
+	setup();
+	apid.http.acl = true;
+	ask_as(&r, &one, "web", 0);
+	answer(7, "secret");
+	ck_said(&r, "secret", "MISS", "none");
+	a.expires_ns = ev_wall_ns() + 20 * NS_PER_S;
+	schema_encode(&acl_authorized_schema, &a, &w);
+	end_call(CALL_OK, w.p, w.len);
+	wb_free(&w);
+}
+
+START_TEST(cached_answer_ends_with_its_token_while_no_server_responds)
+{
+	struct request	r;
+
+	cache_with_brief_token();
+	pass(19000);
+	ask_as(&r, &one, "web", 0);
+	ck_said(&r, "secret", "HIT", "0");
+	loop.now += 1000;
+	ask_as(&r, &one, "web", 0);
+	ck_assert(!r.answered);
+	fail_call();
+	ck_assert_uint_eq(r.status, 500);
+	done(&r);
+	teardown();
+
+	cache_with_brief_token();
+	ask_as(&r, &one, "web", 7);
+	pass(30000);
+	ck_assert_ptr_nonnull(memmem(r.answer.p, r.answer.len,
+	    ERR_ACL_NOT_FOUND, strlen(ERR_ACL_NOT_FOUND)));
+	done(&r);
 	teardown();
 }
 END_TEST
@@ -244,6 +291,7 @@ UNIT_MAIN("apid_rights",
     each_token_has_cached_answers_of_its_own,
     cached_answer_is_gone_when_its_token_is_refused,
     cached_answers_are_judged_anew_each_half_minute,
+    cached_answer_ends_with_its_token_while_no_server_responds,
     large_answer_is_shared_by_those_with_the_same_token,
     who_asks_in_the_same_turn_shares_with_the_same_token,
     shared_call_lasts_until_its_last_caller_cancels,

@@ -748,6 +748,7 @@ on_agent_authorize(struct api_request *r)
 	why = authorize(r->acl, &q->asked, &out.decided);
 	if (why == NULL) {
 		out.accessor = (char *)(uintptr_t)acl_accessor(r->acl);
+		out.expires_ns = acl_expiry_ns(r->acl);
 		api_answer(r, &acl_authorized_schema, &out);
 		free(out.decided.item);		/* the strings are q's */
 		return 0;
