@@ -20,6 +20,8 @@ void next_start_loaded(struct parent *, bool requested, const char *error);
  * new changes only once a minute.
  */
 void next_start_check(struct parent *, bool on_request);
+/* Returns true if the files now have an edit that a reload has yet to apply. */
+bool next_start_has_edit(struct parent *);
 /* Returns why a start would fail now, or NULL.  The caller frees it. */
 char *next_start_error(const struct parent *);
 void next_start_free(struct parent *);

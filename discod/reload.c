@@ -14,6 +14,7 @@
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
 #include "discod/next_start.h"
+#include "discod/phase_reload.h"
 #include "discod/programs.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
@@ -104,9 +105,11 @@ log_refusal(const char *err)
 static void
 adopt(struct parent *p, struct config *cfg, bool requested)
 {
-	/* This tag has the phase, and a key that conflicts with it. */
-	const bool steps = !str_equal(cfg->agent.secure, p->cfg.agent.secure);
+	bool	steps;
 
+	phase_reload_prepare(p, cfg, requested);
+	/* This tag has the phase, and a key that conflicts with it. */
+	steps = !str_equal(cfg->agent.secure, p->cfg.agent.secure);
 	log_warnings(cfg, requested ? NULL : &p->cfg.warnings);
 	cfg->catalog.reloads = p->cfg.catalog.reloads + requested;
 	config_clear(&p->cfg);
@@ -258,5 +261,6 @@ void
 reload_init(struct parent *p)
 {
 	next_start_loaded(p, false, NULL);
+	phase_reload_prepare(p, &p->cfg, true);
 	p->auto_reload = auto_reload_new(p->ev, &p->cfg, on_files_changed, p);
 }

@@ -31,6 +31,8 @@
  * of its own files that is against the step; "2.1f2e3d4c.verify_outgoing". */
 #define TAG_SECURE	"secure"
 #define TAG_CLUSTER_LEN	8
+/* This takes the key's place if the node needs a reload before it is closed. */
+#define TAG_RELOAD	"reload"
 
 /* The tag of a member of a secure cluster: crt_marks() of its CA's file, so the
  * first is of the root that signed its certificate. */
