@@ -193,6 +193,7 @@ change_phase(struct request *r, const uint8_t *body, size_t len)
 	(void)number_given(r, "order", &q.order);
 	q.datacenter = xstrdup(r->apid->agent.datacenter);
 	q.node = xstrdup(r->apid->agent.node_name);
+	q.rekey = params_get(&r->params, "keep-keys") == NULL;
 	q.token = xstrdup(token_of(r));
 	q.cause.by = xstrdup(r->asker.user);
 	ask_catalogd(r, "Disco.SetPhase", &phase_set_schema, &q, done_empty);

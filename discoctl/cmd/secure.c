@@ -7,11 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/pki/secure_phase.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
+#include "common/types/phase.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/build_tag.h"
@@ -26,6 +28,7 @@
 #define WAIT_NS	(120 * NS_PER_S)
 #define POLL_MS	200
 #define RETURN_NS (30 * NS_PER_S)	/* until the catalog follows gossip */
+#define EDIT_S	2	/* until a node's tag shows an edit of its files */
 
 enum { ALIVE = 1, LEFT = 3 };		/* as in /v1/agent/members */
 
@@ -42,7 +45,11 @@ struct place {
 	const char	*cluster;	/* "", or the beginning of its id, and more */
 	const char	*key;		/* of its files, against the step; or NULL */
 	bool		 alive, disco, server;
+	bool		 needs_reload;
 };
+
+/* What the phase closed does with a key. */
+enum rekey { KEPT, PENDING, REPLACED };
 
 struct secure {
 	struct ctl	*ctl;
@@ -55,6 +62,8 @@ struct secure {
 	struct place	 first;		/* the cluster's own */
 	bool		 known;		/* the phase could be read */
 	uint64_t	 reached;	/* the latest order of any member */
+	uint64_t	 began;		/* the order before this command */
+	enum rekey	 gossip_key, root;
 };
 
 /* ---- the members ---- */
@@ -72,6 +81,8 @@ read_place(const struct json *m, struct place *p)
 	p->key = strchr(p->cluster, '.');
 	if (p->key != NULL)
 		p->key++;
+	if ((p->needs_reload = str_equal(p->key, TAG_RELOAD)))
+		p->key = NULL;
 	p->alive = number_of(m, "Status") == ALIVE;
 	p->disco = build_tag_is_disco(text_of(tags, "build"));
 	p->server = strcmp(text_of(tags, "role"), "consul") == 0;
@@ -108,6 +119,21 @@ look_for_lost(struct secure *s, const char *what)
 	return 0;
 }
 
+static enum rekey
+rekey_of(const struct json *status, const char *key)
+{
+	const char	*state = text_of(status, key);
+
+	return strcmp(state, REKEY_PENDING) == 0 ? PENDING :
+	    strcmp(state, REKEY_REPLACED) == 0 ? REPLACED : KEPT;
+}
+
+static bool
+rekey_is_pending(const struct secure *s)
+{
+	return s->gossip_key == PENDING || s->root == PENDING;
+}
+
 /* Returns false if the servers cannot report it, as those of 0.4 cannot. */
 static bool
 read_order(struct secure *s, uint64_t *order)
@@ -121,6 +147,8 @@ read_order(struct secure *s, uint64_t *order)
 	n = ans.json == NULL ? NULL : json_get(ans.json, "Order");
 	if ((known = n != NULL && n->type == JSON_NUMBER))
 		*order = strtoull(n->str, NULL, 10);
+	s->gossip_key = rekey_of(ans.json, "GossipKey");
+	s->root = rekey_of(ans.json, "Root");
 	answer_free(&ans);
 	return known;
 }
@@ -195,6 +223,8 @@ behind(const struct secure *s, const struct place *p)
 		return "its configuration has a conflicting value for";
 	if (!p->alive)
 		return failed;
+	if (p->needs_reload)
+		return "its files have changed; reload its agent";
 	return p->order < s->first.order ?
 	    "it has not reached the current phase; see its discod.log" : "";
 }
@@ -256,6 +286,25 @@ show(const struct secure *s)
 		printf(installation_format(
 		    "Next, run \"discoctl secure -to=%s\": "
 		    "%s.\n"), steps[step + 1].name, steps[step + 1].text);
+	if (rekey_is_pending(s))
+		puts("The servers will replace the earlier keys once every "
+		    "node is running in this phase.");
+}
+
+/* Reports what closing the cluster has done with its keys. */
+static void
+show_keys(const struct secure *s)
+{
+	FILE	*out = json_wanted(s->ctl) ? stderr : stdout;
+
+	fputs(installation_format(s->gossip_key == REPLACED ?
+	    "The gossip key was replaced.\n" :
+	    "The gossip key was not replaced. To replace it, run \"discoctl "
+	    "keyring -rotate\".\n"), out);
+	fputs(installation_format(s->root == REPLACED ?
+	    "The CA's root was replaced.\n" :
+	    "The CA's root was not replaced, and earlier backups have its key. "
+	    "To replace it, run \"discoctl tls rotate\".\n"), out);
 }
 
 /* ---- going on ---- */
@@ -273,7 +322,8 @@ static bool
 is_near(const struct secure *s, const struct place *p, unsigned to)
 {
 	return p->step + 1 >= to && to + 1 >= p->step && !is_stranger(s, p) &&
-	    (p->key == NULL || to == STEP_KEYS);
+	    (p->key == NULL || to == STEP_KEYS) &&
+	    (!p->needs_reload || to != STEP_CLOSED);
 }
 
 /* Else says who would be shut out.  Who is away may miss more than one step. */
@@ -301,25 +351,34 @@ all_near(const struct secure *s, unsigned to)
 	return near;
 }
 
+/* Returns 1 if there are other datacenters, 0 if not, and -1 on an error. */
+static int
+is_federated(struct secure *s)
+{
+	struct answer	 ans;
+	bool		 several;
+
+	if (request(s->ctl, "GET", "/v1/catalog/datacenters", NULL,
+	    "listing datacenters", &ans) == -1)
+		return -1;
+	several = ans.json != NULL && ans.json->child != NULL &&
+	    ans.json->child->next != NULL;
+	answer_free(&ans);
+	return several;
+}
+
 /* The servers of all datacenters gossip with each other. */
 static bool
 is_alone(struct secure *s)
 {
-	struct answer	 ans;
-	bool		 alone;
+	int	federated = is_federated(s);
 
-	if (request(s->ctl, "GET", "/v1/catalog/datacenters", NULL,
-	    "listing datacenters", &ans) == -1)
-		return false;
-	alone = ans.json == NULL || ans.json->child == NULL ||
-	    ans.json->child->next == NULL;
-	answer_free(&ans);
-	if (!alone)
+	if (federated == 1)
 		fprintf(stderr, installation_format(
 		    "This cluster spans several datacenters, which "
 		    "must be encrypted together; see "
 		    "docs/guides/manual-security.md\n"));
-	return alone;
+	return federated == 0;
 }
 
 /* Has everybody followed who can?  Shows how many have. */
@@ -388,20 +447,53 @@ await_returning(struct secure *s)
 	return 0;
 }
 
+/*
+ * Prepares the step to the phase closed.  Returns 1 if the keys must stay,
+ * because not every node could follow, 0 if not, and -1 on an error.
+ */
+static int
+prepare_closing(struct secure *s)
+{
+	sleep(EDIT_S);
+	if (look(s, "retrieving members") == -1)
+		return -1;
+	return s->except.n > 0 ? 1 : is_federated(s);
+}
+
+static int
+await_rekey(struct secure *s)
+{
+	struct timespec	pause = { 0, POLL_MS * NS_PER_MS };
+	uint64_t	end = lock_now_ms() + (uint64_t)(s->wait_ns /
+			    NS_PER_MS), order;
+
+	progress_begin("Replacing the gossip key and the CA's root");
+	while (!read_order(s, &order) || rekey_is_pending(s)) {
+		if (lock_now_ms() > end) {
+			fprintf(stderr, "Timed out waiting for the new keys; "
+			    "the leader keeps trying, and logs each failure\n");
+			return -1;
+		}
+		progress_tick();
+		nanosleep(&pause, NULL);
+	}
+	return 0;
+}
+
 static int
 take_step(struct secure *s, unsigned to)
 {
 	uint64_t	 order = order_next(s->first.order, to);
 	struct answer	 ans;
 	char		*path;
-	int		 rc;
+	int		 rc, keep = to == STEP_CLOSED ? prepare_closing(s) : 0;
 
-	if (await_returning(s) == -1 || !all_near(s, to) ||
+	if (keep == -1 || await_returning(s) == -1 || !all_near(s, to) ||
 	    (s->first.order == 0 && !is_alone(s)))
 		return -1;
 	progress_begin("Moving the nodes to phase %s", steps[to].name);
-	xasprintf(&path, "/v1/disco/secure?order=%llu",
-	    (unsigned long long)order);
+	xasprintf(&path, "/v1/disco/secure?order=%llu%s",
+	    (unsigned long long)order, keep ? "&keep-keys" : "");
 	rc = request(s->ctl, "PUT", path, NULL, "changing the security phase",
 	    &ans);
 	free(path);
@@ -427,6 +519,9 @@ go(struct secure *s, const char *to)
 	while (rc == 0 && s->first.step != i)
 		rc = take_step(s, s->first.step < i ? s->first.step + 1 :
 		    s->first.step - 1);
+	if (rc == 0 && i == STEP_CLOSED && s->except.n == 0 &&
+	    (s->first.order != s->began || rekey_is_pending(s)))
+		rc = await_rekey(s);
 	progress_end();
 	return rc == 0 ? 0 : 1;
 }
@@ -438,8 +533,8 @@ cmd_secure(struct ctl *c, int argc, char **argv)
 	const char		*to = NULL;
 	const struct opt	 opts[] = {
 		{ "except", OPT_LIST, &s.except, "<node>",
-		  "Continue without this node, even if that locks it out.",
-		  NULL },
+		  "Continue without this node, even if that locks it out. The "
+		  "phase closed then replaces no key.", NULL },
 		{ "to", OPT_STR, &to, "<step>",
 		  "Move the cluster forward or back to this phase: keys, "
 		  "encrypt, demand, tokens or closed.", NULL },
@@ -448,19 +543,24 @@ cmd_secure(struct ctl *c, int argc, char **argv)
 		  "Default: 2m.", NULL },
 		{ 0 }
 	};
-	uint64_t		 before;
+	bool			 changes;
 	int			 rc = 0;
 
 	if (!options_only(c, opts, argc, argv, &rc))
 		return rc;
 	if (look(&s, "retrieving members") == -1)
 		return 1;
-	before = s.first.order;
+	s.began = s.first.order;
+	changes = rekey_is_pending(&s);
 	if (to != NULL)
 		rc = s.known ? go(&s, to) : 1;
 	show(&s);
-	if (to != NULL && rc == 0 && s.first.order == before && !json_wanted(c))
+	changes = changes || s.first.order != s.began;
+	if (to != NULL && rc == 0 && !changes && !json_wanted(c))
 		puts(NOTHING_CHANGED);
+	if (to != NULL && rc == 0 && changes && s.first.step == STEP_CLOSED &&
+	    !rekey_is_pending(&s))
+		show_keys(&s);
 	conditions_warn_of_split(c);
 	answer_free(&s.members);
 	strs_clear(&s.except);

@@ -170,6 +170,9 @@ find_contrary(const struct values *v, const char *dir, unsigned step)
 		if (step >= same[i].from && step <= same[i].to &&
 		    !is_text(v, same[i].key, same[i].text))
 			return same[i].key;
+	/* The next phase replaces the gossip key, which a restart would lose. */
+	if (step == STEP_TOKENS && v_bool(v, KEY_NO_KEYRING_FILE))
+		return KEY_NO_KEYRING_FILE;
 	return find_other_file(v, dir);
 }
 

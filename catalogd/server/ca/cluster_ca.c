@@ -216,6 +216,43 @@ ca_is_awaited(const struct server *srv, const struct ca_now *ca)
 	    find_outdated(srv, ca, false) != NULL || misses_server(srv));
 }
 
+bool
+ca_hosts_are_current(const struct server *srv)
+{
+	struct reply	 none = { 0 };
+	struct ca_now	 ca;
+	bool		 current;
+
+	current = ca_open(srv, &ca, &none) && !ca_is_awaited(srv, &ca);
+	free(none.error);
+	ca_close(&ca);
+	return current;
+}
+
+char *
+ca_generated_root(const struct server *srv)
+{
+	struct reply	 none = { 0 };
+	struct ca_now	 ca;
+	struct ca_facts	 facts;
+	struct ca	 own = { 0 };
+	char		 err[64], *id = NULL;
+
+	if (ca_open_or_first(srv, &ca, &none) && srv->conf.ca.enabled &&
+	    !ca.provider->external && !ca_is_intermediate(&ca) &&
+	    str_empty(ca.options.key) && str_empty(ca.options.cert)) {
+		if (ca.root != NULL)
+			id = xstrdup(ca.root->id);
+		else if (ca_own(srv, &own) &&
+		    ca_look(own.cert, &facts, err, sizeof(err)) == 0)
+			id = xstrdup(facts.id);
+	}
+	ca_clear(&own);
+	free(none.error);
+	ca_close(&ca);
+	return id;
+}
+
 void
 ca_report_outdated(const struct server *srv, const struct ca_now *ca)
 {

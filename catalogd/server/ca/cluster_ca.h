@@ -18,6 +18,14 @@ struct store;
  */
 bool server_ca_certs(const struct server *, struct secure_certs *);
 /*
+ * Returns the ID of the active root, or of the files' root while the catalog has
+ * none; the caller frees it.  Returns NULL if a user or another datacenter has
+ * supplied the root, or if it cannot be rotated.
+ */
+char *ca_generated_root(const struct server *);
+/* Returns true if every host has a certificate from the catalog's active root. */
+bool ca_hosts_are_current(const struct server *);
+/*
  * Copies the CA from a backup's store, and its ID unless the state has one.  It
  * does nothing if the store has no usable CA.
  */

@@ -12,7 +12,7 @@
  * because queries and responses can be lost.  The third failure ends it, and
  * the error names the member.
  * By then both keys are wherever one of them is in use, so all go on to hear
- * each other.  A scheduled retry continues with the same key.  An operator's
+ * each other.  An automatic retry continues with the same key.  An operator's
  * rotation always makes a new one, because a member that has since been
  * excluded may hold the last one, and removes that one with the rest.
  *
@@ -29,6 +29,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
+#include "common/types/phase.h"
 
 #define KEY_BYTES	32
 #define CHANGES_MAX	64	/* more do not settle: somebody adds keys */
@@ -37,6 +38,8 @@
 #define LOOK_MS		60000	/* at the clock, which may be set */
 #define AGAIN_MS	600000	/* after a failure */
 #define ELECTION_NS	(300 * NS_PER_S) /* so long another leader may do it */
+
+enum rotate_cause { ROTATE_ANEW, ROTATE_AGAIN, ROTATE_BY_CLOCK };
 
 struct rotation {
 	struct gossip		*g;
@@ -273,13 +276,14 @@ on_operation(enum call_status status, const char *error, const uint8_t *body,
 }
 
 static void
-begin(struct rotation *r, const char *token, const char *by, bool by_clock)
+begin(struct rotation *r, const char *token, const char *by,
+    enum rotate_cause cause)
 {
 	uint8_t	 key[KEY_BYTES];
 
 	if (r->call != NULL)
 		return;		/* one is under way, and does for both */
-	if (r->key == NULL || !by_clock) {
+	if (r->key == NULL || cause == ROTATE_ANEW) {
 		secret_free(&r->key);
 		if (getrandom(key, sizeof(key), 0) != sizeof(key))
 			fatal("getrandom");
@@ -289,7 +293,7 @@ begin(struct rotation *r, const char *token, const char *by, bool by_clock)
 	str_set(&r->token, token);
 	str_set(&r->by, by);
 	r->nchanges = r->nfailures = 0;
-	r->by_clock = by_clock;
+	r->by_clock = cause == ROTATE_BY_CLOCK;
 	operate(r, "list", NULL);
 }
 
@@ -417,7 +421,9 @@ rotate_run(struct gossip_call *c)
 	else if (leader == NULL || *leader != '\0')
 		send_on(c, NULL, leader);
 	else
-		begin(c->g->rotation, c->keyring.token, c->keyring.by, false);
+		begin(c->g->rotation, c->keyring.token, c->keyring.by,
+		    str_equal(c->keyring.operation, KEYRING_RESUME) ?
+		    ROTATE_AGAIN : ROTATE_ANEW);
 	free(dc);
 	return c->error == NULL;
 }
@@ -459,7 +465,7 @@ on_clock(void *arg)
 	ev_timer_set(r->clock, left < LOOK_MS ? (uint64_t)left : LOOK_MS);
 	if (is_due(r, now) && is_ours(r->g))
 		begin(r, rights == NULL ? NULL : rights_admin_secret(rights),
-		    "encrypt_rotate", true);
+		    "encrypt_rotate", ROTATE_BY_CLOCK);
 	else if (is_due(r, now) && now % r->every_ns < ELECTION_NS)
 		return;
 	r->looked_ns = now;
