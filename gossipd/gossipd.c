@@ -59,6 +59,7 @@ after_turn(void *arg)
 	if (joins_running(g) == 0)
 		clash_report(g);
 	confirm_address(g);
+	files_keyring_confirm(g);
 	pool_turn(&g->lan);
 	if (pool_of(g, true) != NULL)
 		pool_turn(&g->wan);

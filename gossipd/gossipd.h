@@ -124,6 +124,7 @@ struct pool {
 	void			(*keys_saved)(void *, const char *);
 	bool			 keyring_new;	/* its file was made in this
 						   life and not changed since */
+	bool			 key_unconfirmed; /* see gossipd_files.c */
 
 	struct ev_timer		*timer;		/* when the core has to run */
 	uint64_t		 timer_at;
@@ -406,6 +407,8 @@ void files_save_keys(struct pool *, const struct keyring *,
  * would be used at the next start.
  */
 void files_keyring_undo(struct pool *);
+/* Makes the keyring files authoritative if their key works with a member. */
+void files_keyring_confirm(struct gossipd *);
 void files_snapshot_open(struct pool *);
 void files_snapshot_flush(void *pool);
 void files_snapshot_close(struct pool *);

@@ -3,6 +3,10 @@
  * keyring, in Consul's formats and under its names, "local" for the LAN pool
  * and "remote" for the WAN pool.  Without a keyring file, changed keys are in the
  * carry-over file instead.
+ *
+ * A keyring file overrides `encrypt`, except while it equals its copy
+ * *.unconfirmed.keyring.  That copy exists until the key has worked with another
+ * member, so that a mistyped key can be corrected.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -22,24 +26,32 @@
 #define KEYRING_SIZE_MAX (64u << 10)
 #define REWRITE_MS	60000	/* after a snapshot could not be written */
 
-enum file { FILE_SNAPSHOT, FILE_KEYRING };
+enum file { FILE_SNAPSHOT, FILE_KEYRING, FILE_UNCONFIRMED };
 
 static const char *
 file_name(const struct pool *p, enum file file)
 {
-	static const char *const	names[2][2] = {
-		{ "local.snapshot", "local.keyring" },
-		{ "remote.snapshot", "remote.keyring" }
+	static const char *const	names[][2] = {
+		[FILE_SNAPSHOT] = { "local.snapshot", "remote.snapshot" },
+		[FILE_KEYRING] = { "local.keyring", "remote.keyring" },
+		[FILE_UNCONFIRMED] = { "local.unconfirmed.keyring",
+		    "remote.unconfirmed.keyring" }
 	};
 
-	return names[p->wan][file];
+	return names[file][p->wan];
+}
+
+static bool
+has_keys(enum file file)
+{
+	return file == FILE_KEYRING || file == FILE_UNCONFIRMED;
 }
 
 static bool
 has_file(const struct pool *p, enum file file)
 {
 	return child_dir(p->g->child) != NULL &&
-	    (file != FILE_KEYRING || !p->g->conf.disable_keyring_file);
+	    (!has_keys(file) || !p->g->conf.disable_keyring_file);
 }
 
 /* NULL: there is no data directory, and nothing is kept. */
@@ -62,7 +74,7 @@ change(struct pool *p, enum file file, enum writer_op op, const struct wbuf *w,
 {
 	char			*path = path_of(p, file);
 	struct writer_file	 f = { op, path, w->p, w->len,
-				    file == FILE_KEYRING ? 0600 : 0644 };
+				    has_keys(file) ? 0600 : 0644 };
 	int			 error = 0;
 
 	if (path != NULL)
@@ -139,14 +151,31 @@ on_keyring_changed(void *arg, int error)
 }
 
 static void
-write_keyring(struct pool *p, const struct keyring *ring, writer_done_fn *done)
+write_keyring(struct pool *p, enum file file, const struct keyring *ring,
+    writer_done_fn *done)
 {
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
 	write_keys(ring, &w);
-	change(p, FILE_KEYRING, WRITER_REPLACE, &w, done);
+	change(p, file, WRITER_REPLACE, &w, done);
 	wb_wipe(&w);
+}
+
+static void
+remove_keyring(struct pool *p, enum file file)
+{
+	static const struct wbuf	 nothing;
+
+	change(p, file, WRITER_REMOVE, &nothing, on_keyring_changed);
+}
+
+static void
+remove_unconfirmed(struct pool *p)
+{
+	if (p->key_unconfirmed)
+		remove_keyring(p, FILE_UNCONFIRMED);
+	p->key_unconfirmed = false;
 }
 
 static void
@@ -213,42 +242,97 @@ files_save_keys(struct pool *p, const struct keyring *ring,
 	p->keys_saved = done;
 	if (!has_file(p, FILE_KEYRING))
 		carry_keys(p, ring);
-	write_keyring(p, ring, on_keys_saved);
+	remove_unconfirmed(p);
+	write_keyring(p, FILE_KEYRING, ring, on_keys_saved);
+}
+
+/* Returns true if the pool has another member, and encrypted input. */
+static bool
+key_works(const struct pool *p)
+{
+	return p != NULL && p->layers.sealed &&
+	    swim_count_alive(serf_swim(p->serf)) > 0;
+}
+
+static bool
+has_client(const struct pool *p)
+{
+	const struct serf_member	*m;
+	uint32_t			 i = 0;
+
+	while ((m = serf_member_next(p->serf, &i)) != NULL)
+		if (!consul_valid_server(ident_meta(m->id)))
+			return true;
+	return false;
+}
+
+void
+files_keyring_confirm(struct gossipd *g)
+{
+	struct pool	*wan = pool_of(g, true);
+
+	if ((!g->lan.key_unconfirmed && !g->wan.key_unconfirmed) ||
+	    (!key_works(&g->lan) && !key_works(wan)))
+		return;
+	/*
+	 * All servers of a new datacenter can have the same mistyped key.  Its
+	 * clients keep that key, so the LAN pool must then keep it too.
+	 */
+	if (wan == NULL || g->conf.start_join_wan.n == 0 ||
+	    pool_count_servers(wan, 1) > 0) {
+		remove_unconfirmed(&g->lan);
+		remove_unconfirmed(&g->wan);
+	} else if (g->lan.key_unconfirmed && has_client(&g->lan))
+		remove_unconfirmed(&g->lan);
 }
 
 void
 files_keyring_undo(struct pool *p)
 {
-	static const struct wbuf	 nothing;
-
-	if (p->keyring_new)
-		change(p, FILE_KEYRING, WRITER_REMOVE, &nothing,
-		    on_keyring_changed);
+	if (p->keyring_new) {
+		remove_keyring(p, FILE_KEYRING);
+		remove_unconfirmed(p);
+	}
 	p->keyring_new = false;
 }
 
-/* The keyring file counts, not `encrypt`: warns if the key there is another. */
-static void
-warn_of_other_key(struct pool *p)
+/* Returns true if `encrypt` has a valid key that the keyring lacks. */
+static bool
+has_other_key(const struct pool *p)
 {
 	struct keyring	*ring = keyring_new();
 	const uint8_t	*key, *want;
 	size_t		 i, n, nwant;
-	bool		 there = false;
+	bool		 other = false;
 
-	if (add_key(ring, p->g->conf.encrypt) == NULL) {
+	if (!str_empty(p->g->conf.encrypt) &&
+	    add_key(ring, p->g->conf.encrypt) == NULL) {
+		other = true;
 		want = keyring_key(ring, 0, &nwant);
 		for (i = 0; i < keyring_count(p->ring); i++) {
 			key = keyring_key(p->ring, i, &n);
-			there |= n == nwant && memcmp(key, want, n) == 0;
+			other &= n != nwant || memcmp(key, want, n) != 0;
 		}
-		if (!there)
-			log_warnx("%skeyring doesn't include key provided with "
-			    "-encrypt, using keyring: %s; to change the key of "
-			    "all members: discoctl keyring -install=KEY, then "
-			    "-use=KEY", p->prefix, file_name(p, FILE_KEYRING));
 	}
 	keyring_free(ring);
+	return other;
+}
+
+/* Returns true if the unconfirmed copy has this text of the keyring file. */
+static bool
+is_unconfirmed(const struct pool *p, const char *text, size_t n)
+{
+	char	*path = path_of(p, FILE_UNCONFIRMED), *copy;
+	size_t	 len;
+	bool	 same = false;
+
+	if ((copy = text_read(path, KEYRING_SIZE_MAX, &len, NULL)) != NULL) {
+		same = len == n && memcmp(copy, text, n) == 0;
+		explicit_bzero(copy, len);
+	}
+	free(copy);
+	free(path);
+	return same;
 }
 
 static void
@@ -259,21 +343,6 @@ refuse_keyring(struct pool *p, const char *why)
 	    "and give it the owner of serf/; remove *.keyring instead only if "
 	    "the gossip key was never rotated or there is no other member",
 	    file_name(p, FILE_KEYRING), why);
-}
-
-static int
-load_keyring(struct pool *p, const char *text, size_t n)
-{
-	const char	*why = read_keys(p->ring, text, n);
-
-	if (why != NULL) {
-		refuse_keyring(p, why);
-		return -1;
-	}
-	/* A secure node's key is its first one, from secure/state.json. */
-	if (!str_empty(p->g->conf.encrypt) && str_empty(p->g->agent.secure))
-		warn_of_other_key(p);
-	return 0;
 }
 
 static int
@@ -288,10 +357,39 @@ first_key(struct pool *p)
 		    "Invalid key: %s", why);
 		return -1;
 	}
-	write_keyring(p, p->ring, on_keyring_changed);
-	p->keyring_new = true;
+	write_keyring(p, FILE_KEYRING, p->ring, on_keyring_changed);
+	write_keyring(p, FILE_UNCONFIRMED, p->ring, on_keyring_changed);
+	p->keyring_new = p->key_unconfirmed = true;
 	if (child_dir(p->g->child) != NULL)
 		(void)writer_wait(child_writer(p->g->child), 0);
+	return 0;
+}
+
+static int
+load_keyring(struct pool *p, const char *text, size_t n)
+{
+	const char	*why = read_keys(p->ring, text, n);
+
+	if (why != NULL) {
+		refuse_keyring(p, why);
+		return -1;
+	}
+	p->key_unconfirmed = is_unconfirmed(p, text, n);
+	if (!has_other_key(p))
+		return 0;
+	if (p->key_unconfirmed) {
+		log_info("%skeyring: using the new key from encrypt, because "
+		    "the earlier one was never confirmed by a member", p->prefix);
+		keyring_free(p->ring);
+		p->ring = keyring_new();
+		return first_key(p);
+	}
+	/* A secure node's key is its first one, from secure/state.json. */
+	if (str_empty(p->g->agent.secure))
+		log_warnx("%skeyring doesn't include key provided with "
+		    "-encrypt, using keyring: %s; to change the key of all "
+		    "members: discoctl keyring -install=KEY, then -use=KEY",
+		    p->prefix, file_name(p, FILE_KEYRING));
 	return 0;
 }
 

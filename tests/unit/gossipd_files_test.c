@@ -91,6 +91,7 @@ stop(void)
 	writer_free(child.writer);
 	ev_free(g.ev);
 	(void)unlink(path_of("local.keyring"));
+	(void)unlink(path_of("local.unconfirmed.keyring"));
 	(void)unlink(path_of("local.snapshot"));
 	ck_assert_int_eq(rmdir(child.dir), 0);
 }
@@ -163,6 +164,32 @@ START_TEST(keys_that_the_pool_gave_stay_when_the_start_fails)
 }
 END_TEST
 
+/* Loads the keyring as a start does, and returns the primary key's first byte. */
+static unsigned
+key_after_start(char *encrypt)
+{
+	keyring_free(p->ring);
+	g.conf.encrypt = encrypt;
+	ck_assert_int_eq(files_keyring(p), 0);
+	ck_assert_uint_eq(keyring_count(p->ring), 1);
+	return keyring_key(p->ring, 0, &(size_t){ 0 })[0];
+}
+
+START_TEST(encrypt_replaces_only_its_own_unconfirmed_key)
+{
+	char	key[] = KEY, other[] = "HS5lJ+XuTlYKWaeGYyG+/A==";
+
+	start();
+	ck_assert_uint_eq(key_after_start(key), 0xab);
+	ck_assert_uint_eq(key_after_start(NULL), 0xab);
+	ck_assert_uint_eq(key_after_start(other), 0x1d);
+	/* The operator copies the file of another member. */
+	write_keyring("[ \"" KEY "\" ]");
+	ck_assert_uint_eq(key_after_start(other), 0xab);
+	stop();
+}
+END_TEST
+
 static bool
 remembered(const char *line)
 {
@@ -209,5 +236,6 @@ END_TEST
 UNIT_MAIN("gossipd_files",
     a_keyring_file_without_keys_is_not_taken_for_no_encryption,
     the_keyring_file_counts_and_is_written_when_there_is_none,
+    encrypt_replaces_only_its_own_unconfirmed_key,
     keys_that_the_pool_gave_stay_when_the_start_fails,
     a_snapshot_that_cannot_be_written_anew_is_so_later)
