@@ -58,8 +58,9 @@ known_servers_review(struct catalogd *c)
 }
 
 void
-known_servers_send_voters(struct catalogd *c)
+known_servers_send_voters(void *arg)
 {
+	struct catalogd *c = arg;
 	struct raft_configuration voters = { 0 };
 
 	if (c->server == NULL)

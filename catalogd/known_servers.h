@@ -12,6 +12,6 @@ struct catalogd;
 /* Reports the list if it has changed.  Call it after the members changed. */
 void known_servers_review(struct catalogd *);
 /* On a server, sends the voters to gossipd (gossipd/reunion.h). */
-void known_servers_send_voters(struct catalogd *);
+void known_servers_send_voters(void *catalogd);
 
 #endif

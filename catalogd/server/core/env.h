@@ -28,6 +28,8 @@ struct server_env {
 		    void *arg);
 	/* Reports that any name may have changed; see server_names(). */
 	void	(*names)(void *arg);
+	/* Optional.  Reports that server_voters() may have a new result. */
+	void	(*voters)(void *arg);
 	/* Optional.  Reports that the permissions of tokens changed. */
 	void	(*rights)(void *arg);
 	/* Optional.  Reports that server_ca_certs() may have a new result. */
