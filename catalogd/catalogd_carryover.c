@@ -5,15 +5,24 @@
  * The carry-over file has the number of reloads, and then records of a kind, a
  * name and a value.  It counts only until the next reload.  This module keeps no
  * copy of it, because forked workers would inherit that.
+ *
+ * A server with -dev has no data directory, and is restarted when it becomes a
+ * client.  When it stops, it therefore adds its registrations and their states.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/overrides.h"
+#include "catalogd/agent/remembered.h"
 #include "catalogd/handlers.h"
 #include "common/privsep/carryover.h"
 #include "common/privsep/condition.h"
 
-enum record_kind { RECORD_TOKEN, RECORD_SERVICE, RECORD_CHECK };
+enum record_kind {
+	RECORD_TOKEN, RECORD_SERVICE, RECORD_CHECK,
+	/* These outlast a reload.  A state is "LEFT-MS STATUS OUTPUT". */
+	RECORD_SERVICE_FILE, RECORD_CHECK_FILE, RECORD_STATE
+};
 
 static void
 put_record(struct wbuf *w, enum record_kind kind, const char *name,
@@ -64,6 +73,59 @@ catalogd_carryover_add(const struct override *o, void *arg)
 	wb_free(&w);
 }
 
+static void
+put_files(struct wbuf *w, enum record_kind kind, struct strs *texts)
+{
+	for (size_t i = 0; i < texts->n; i++)
+		put_record(w, kind, "", texts->item[i]);
+	strs_clear(texts);
+}
+
+static void
+put_state(struct wbuf *w, const struct local_check *chk, uint64_t now)
+{
+	uint64_t	 left_ms = 0;
+	char		*text;
+
+	if (chk->ttl_at != AGENT_NEVER)
+		left_ms = chk->ttl_at > now ? chk->ttl_at - now : 1;
+	xasprintf(&text, "%llu %s %s", (unsigned long long)left_ms,
+	    chk->chk.status, str_or(chk->chk.output, ""));
+	put_record(w, RECORD_STATE, chk->chk.check_id, text);
+	free(text);
+}
+
+void
+catalogd_carryover_add_registrations(struct catalogd *c)
+{
+	const uint64_t		 now = ev_now(c->ev);
+	struct local_check	*chk;
+	struct strs		 services, checks;
+	struct wbuf		 w;
+
+	wb_init(&w, 0);
+	agent_files_export(c->agent, now, ev_wall_ns(), &services, &checks);
+	put_files(&w, RECORD_SERVICE_FILE, &services);
+	put_files(&w, RECORD_CHECK_FILE, &checks);
+	RB_FOREACH(chk, local_checks, &c->agent->checks)
+		if (!chk->deleted && (chk->found || chk->updated_ms != 0))
+			put_state(&w, chk, now);
+	carryover_append(child_carryover(c->child), &w);
+	wb_wipe(&w);
+}
+
+static void
+restore_state(struct catalogd *c, const char *id, const char *value)
+{
+	char		*copy = xstrdup(value), *output = copy;
+	const uint64_t	 left_ms = strtoull(strsep(&output, " "), NULL, 10);
+	const char	*status = strsep(&output, " ");
+
+	if (output != NULL)
+		agent_remember(c->agent, id, status, output, left_ms);
+	free(copy);
+}
+
 /* Returns a string within the buffer, or NULL at its end. */
 static const char *
 take_string(struct rbuf *r)
@@ -80,7 +142,11 @@ restore_record(struct catalogd *c, unsigned kind, const char *name,
 {
 	int	token;
 
-	if (kind == RECORD_TOKEN && (token = tokens_find(name)) != -1)
+	if (kind == RECORD_SERVICE_FILE || kind == RECORD_CHECK_FILE)
+		agent_files_import(c->files, kind == RECORD_CHECK_FILE, value);
+	else if (kind == RECORD_STATE)
+		restore_state(c, name, value);
+	else if (kind == RECORD_TOKEN && (token = tokens_find(name)) != -1)
 		tokens_set(c->tokens, (enum own_token)token, value);
 	else if (kind == RECORD_CHECK)
 		overrides_add(c->agent, ID_OF_CHECK, name, NULL);
@@ -100,18 +166,20 @@ catalogd_carryover_restore(struct catalogd *c)
 	struct wbuf	 w;
 	struct rbuf	 r;
 	unsigned	 kind;
+	bool		 current;
 
 	wb_init(&w, 0);
 	carryover_read(child_carryover(c->child), &w);
 	rb_init(&r, w.p, w.len);
-	if (w.len > 0 && rb_u64(&r) == c->cat.reloads)
-		while (r.n > 0) {
-			kind = rb_u8(&r);
-			if ((name = take_string(&r)) == NULL ||
-			    (value = take_string(&r)) == NULL)
-				break;
+	current = w.len > 0 && rb_u64(&r) == c->cat.reloads;
+	while (r.n > 0) {
+		kind = rb_u8(&r);
+		if ((name = take_string(&r)) == NULL ||
+		    (value = take_string(&r)) == NULL)
+			break;
+		if (current || kind >= RECORD_SERVICE_FILE)
 			restore_record(c, kind, name, value);
-		}
+	}
 	wb_wipe(&w);
 	catalogd_carryover_save(c);
 }

@@ -7,6 +7,7 @@
 #include "catalogd/known_servers.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
+#include "common/types/cluster_id.h"
 #include "common/types/ticket.h"
 
 /* More than any cluster has, and few enough to try them all. */
@@ -60,14 +61,14 @@ known_servers_review(struct catalogd *c)
 void
 known_servers_send_voters(void *arg)
 {
-	struct catalogd *c = arg;
-	struct raft_configuration voters = { 0 };
+	struct catalogd		*c = arg;
+	struct msg_voters	 m = { 0 };
 
 	if (c->server == NULL)
 		return;
 	if (!c->leaving)
-		server_voters(c->server, &voters);
+		server_voters(c->server, &m);
 	ipc_send_schema(child_link(c->child, PROC_GOSSIPD), IMSG_VOTERS, 0,
-	    &raft_configuration_schema, &voters);
-	schema_clear(&raft_configuration_schema, &voters);
+	    &msg_voters_schema, &m);
+	schema_clear(&msg_voters_schema, &m);
 }

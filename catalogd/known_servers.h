@@ -11,7 +11,7 @@ struct catalogd;
 
 /* Reports the list if it has changed.  Call it after the members changed. */
 void known_servers_review(struct catalogd *);
-/* On a server, sends the voters to gossipd (gossipd/reunion.h). */
+/* On a server, sends its cluster ID and its voters to gossipd. */
 void known_servers_send_voters(void *catalogd);
 
 #endif

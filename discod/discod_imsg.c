@@ -212,6 +212,15 @@ on_ahead(struct parent *p, const struct imsg *m)
 }
 
 static void
+on_yield(struct parent *p, const struct imsg *m)
+{
+	char	*server = xmemdup_str(m->body, m->len);
+
+	standby_yield(p, server);
+	free(server);
+}
+
+static void
 on_phase(struct parent *p, const struct imsg *m)
 {
 	struct secure_request	 q;
@@ -299,6 +308,9 @@ on_message(struct kid *k, const struct imsg *m)
 		if (p->ballot == NULL)
 			standby_promote(p, "a disco server is the leader and "
 			    "no Consul server remains");
+		break;
+	case IMSG_YIELD:
+		on_yield(p, m);
 		break;
 	case IMSG_TAKEOVER:
 		takeover_step(p, m);

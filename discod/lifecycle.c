@@ -64,7 +64,7 @@ suite_check_ready(struct parent *p)
 	if (p->phase != SUITE_STARTING || p->join_pending)
 		return;
 	for (i = 0; i < p->nkids; i++)
-		if (p->kids[i].state == KID_STARTING)
+		if (p->kids[i].state == KID_STARTING || p->kids[i].renewed)
 			return;
 	p->phase = SUITE_RUNNING;
 	ev_timer_stop(p->timer);

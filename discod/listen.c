@@ -580,20 +580,36 @@ listen_move(struct parent *p, const struct listen_vec *fresh, const char *from,
 	return rc;
 }
 
+static void
+bound_close(struct bound *b)
+{
+	if (b->ip == NULL)
+		(void)unlink(b->text);
+	close(b->fd);
+	free(b->key);
+	free(b->text);
+	free(b->ip);
+}
+
+void
+listen_as_client(struct parent *p)
+{
+	size_t	kept = 0;
+
+	for (struct bound *b = p->bound; b < p->bound + p->nbound; b++)
+		if (b->kind == SOCK_RPC_TCP || b->kind == SOCK_WAN_TCP ||
+		    b->kind == SOCK_WAN_UDP)
+			bound_close(b);
+		else
+			p->bound[kept++] = *b;
+	p->nbound = kept;
+}
+
 void
 listen_close(struct parent *p)
 {
-	struct bound	*b;
-
-	while (p->nbound > 0) {
-		b = &p->bound[--p->nbound];
-		if (b->ip == NULL)
-			(void)unlink(b->text);
-		close(b->fd);
-		free(b->key);
-		free(b->text);
-		free(b->ip);
-	}
+	while (p->nbound > 0)
+		bound_close(&p->bound[--p->nbound]);
 	free(p->bound);
 	p->bound = NULL;
 }

@@ -38,6 +38,8 @@ void listen_report_deleted(const struct parent *);
 
 /* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
 int listen_as_server(struct parent *);
+/* Closes the server ports for good. */
+void listen_as_client(struct parent *);
 
 /*
  * Moves each socket from one address to another if the list has that kind of

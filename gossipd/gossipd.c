@@ -17,7 +17,9 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "gossipd/dev_yield.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/home_keeper.h"
 
 /* ---- the last working address, for discod/address.c ---- */
 
@@ -46,6 +48,48 @@ confirm_address(struct gossipd *g)
 	ipc_send(child_parent(g->child), IMSG_LAST_ADDRESS, 0, NULL, 0, -1);
 }
 
+/* ---- the first gossip key ---- */
+
+/* Returns true if the pool has another member, and encrypted input. */
+static bool
+key_works(const struct pool *p)
+{
+	return p != NULL && p->layers.sealed &&
+	    swim_count_alive(serf_swim(p->serf)) > 0;
+}
+
+static bool
+has_client(const struct pool *p)
+{
+	const struct serf_member	*m;
+	uint32_t			 i = 0;
+
+	while ((m = serf_member_next(p->serf, &i)) != NULL)
+		if (!consul_valid_server(ident_meta(m->id)))
+			return true;
+	return false;
+}
+
+static void
+confirm_keys(struct gossipd *g)
+{
+	struct pool	*wan = pool_of(g, true);
+
+	if ((!g->lan.key_unconfirmed && !g->wan.key_unconfirmed) ||
+	    (!key_works(&g->lan) && !key_works(wan)))
+		return;
+	/*
+	 * All servers of a new datacenter can have the same mistyped key.  Its
+	 * clients keep that key, so the LAN pool must then keep it too.
+	 */
+	if (wan == NULL || g->conf.start_join_wan.n == 0 ||
+	    pool_count_servers(wan, 1) > 0) {
+		files_keyring_confirm(&g->lan);
+		files_keyring_confirm(&g->wan);
+	} else if (g->lan.key_unconfirmed && has_client(&g->lan))
+		files_keyring_confirm(&g->lan);
+}
+
 /* ---- the clock ---- */
 
 /* Runs after each turn of the loop. */
@@ -56,10 +100,13 @@ after_turn(void *arg)
 
 	pool_announce_features(g);
 	/* discod restarts this process, so a join must end first. */
-	if (joins_running(g) == 0)
+	if (joins_running(g) == 0) {
 		clash_report(g);
+		dev_yield_review(g);
+	}
+	home_keeper_settle(g->home);
 	confirm_address(g);
-	files_keyring_confirm(g);
+	confirm_keys(g);
 	pool_turn(&g->lan);
 	if (pool_of(g, true) != NULL)
 		pool_turn(&g->wan);
@@ -85,9 +132,12 @@ on_start(struct child *c, void *arg)
 	struct gossipd	*g = arg;
 
 	(void)c;
+	g->started_ms = (uint64_t)(ev_wall_ns() / NS_PER_MS);
 	joins_start(g);
 	if (pool_start(&g->lan) == -1)
 		return;
+	if (!consul_acts_as_server(&g->agent))
+		g->home = home_keeper_new(&g->lan);
 	if (consul_acts_as_server(&g->agent) && g->agent.port_wan != 0) {
 		if (pool_start(&g->wan) == -1) {
 			files_keyring_undo(&g->lan);
@@ -221,6 +271,7 @@ on_report(struct loop_report *report, void *arg)
 		return;
 	pool_report_conditions(&g->lan);
 	pool_observe_queues(&g->lan);
+	home_keeper_report(g->home);
 	if (pool_of(g, true) == NULL)
 		return;
 	pool_report_conditions(&g->wan);
@@ -261,6 +312,7 @@ on_stop(struct child *c, void *arg)
 	methods_stop(g);
 	joins_stop(g);
 	retry_stop(g);
+	home_keeper_free(g->home);
 	hosts_free(g->hosts);
 	strmap_clear(&g->features);
 	schema_clear(&conf_agent_schema, &g->agent);

@@ -14,6 +14,8 @@
  *	join_faults.c	the reasons why joins fail
  *	gossipd_clash.c	Consul's servers among the members
  *	founding.c	an existing cluster, seen by a server that would create one
+ *	dev_yield.c	when a server with -dev becomes a client
+ *	home.c		the cluster of a client, if the pool has several
  *	gossipd_imsg.c	messages to and from the other daemons
  *	gossipd_calls.c	the methods that they call
  *	gossipd_files.c	snapshots and keyrings on disk
@@ -38,6 +40,7 @@
 #include "gossipd/serf/snapshot.h"
 
 struct gossipd;
+struct home_keeper;
 struct pool;
 struct net;
 struct udp;
@@ -183,6 +186,10 @@ struct gossipd {
 	struct hosts		*hosts;
 	struct pool		 lan, wan;
 	struct joins		*joins;
+	struct home_keeper	*home;		/* NULL on a server */
+	uint64_t		 cluster;	/* a server's ID for TAG_CLUSTER */
+	uint64_t		 started_ms;	/* since 1970, for TAG_DEV */
+	bool			 dev_review_due; /* A server has changed. */
 	struct ev_timer		*ready_timer;
 	struct ev_timer		*flood_timer;
 	unsigned		 start_joins;	/* for which discod waits */
@@ -407,8 +414,11 @@ void files_save_keys(struct pool *, const struct keyring *,
  * would be used at the next start.
  */
 void files_keyring_undo(struct pool *);
-/* Makes the keyring files authoritative if their key works with a member. */
-void files_keyring_confirm(struct gossipd *);
+/* From now on, `encrypt` cannot replace the keyring file. */
+void files_keyring_confirm(struct pool *);
+/* Returns the text of home.json as file_read() does. */
+char *files_read_home(const struct pool *, size_t max, size_t *len);
+void files_save_home(struct pool *, const char *text);
 void files_snapshot_open(struct pool *);
 void files_snapshot_flush(void *pool);
 void files_snapshot_close(struct pool *);

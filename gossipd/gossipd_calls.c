@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/home_keeper.h"
 #include "gossipd/swim/tags.h"
 
 #define RELAY_MAX	5	/* as peers bound it */
@@ -267,8 +268,13 @@ leave_wan_too(struct gossipd *g, const char *node, bool prune)
 static struct pool *
 force_leave(struct pool *p, const char *node, bool prune)
 {
-	return p != NULL && serf_force_leave(p->serf, gossipd_now(),
-	    span_str(node), prune) == 0 ? p : NULL;
+	if (p == NULL ||
+	    serf_force_leave(p->serf, gossipd_now(), span_str(node), prune) == 0)
+		return p;
+	if (!home_keeper_remembers(p->g->home, node))
+		return NULL;
+	serf_force_leave_unknown(p->serf, gossipd_now(), span_str(node), prune);
+	return p;
 }
 
 static void

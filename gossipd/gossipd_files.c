@@ -26,7 +26,7 @@
 #define KEYRING_SIZE_MAX (64u << 10)
 #define REWRITE_MS	60000	/* after a snapshot could not be written */
 
-enum file { FILE_SNAPSHOT, FILE_KEYRING, FILE_UNCONFIRMED };
+enum file { FILE_SNAPSHOT, FILE_KEYRING, FILE_UNCONFIRMED, FILE_HOME };
 
 static const char *
 file_name(const struct pool *p, enum file file)
@@ -35,7 +35,8 @@ file_name(const struct pool *p, enum file file)
 		[FILE_SNAPSHOT] = { "local.snapshot", "remote.snapshot" },
 		[FILE_KEYRING] = { "local.keyring", "remote.keyring" },
 		[FILE_UNCONFIRMED] = { "local.unconfirmed.keyring",
-		    "remote.unconfirmed.keyring" }
+		    "remote.unconfirmed.keyring" },
+		[FILE_HOME] = { "home.json" }
 	};
 
 	return names[file][p->wan];
@@ -170,8 +171,8 @@ remove_keyring(struct pool *p, enum file file)
 	change(p, file, WRITER_REMOVE, &nothing, on_keyring_changed);
 }
 
-static void
-remove_unconfirmed(struct pool *p)
+void
+files_keyring_confirm(struct pool *p)
 {
 	if (p->key_unconfirmed)
 		remove_keyring(p, FILE_UNCONFIRMED);
@@ -242,48 +243,8 @@ files_save_keys(struct pool *p, const struct keyring *ring,
 	p->keys_saved = done;
 	if (!has_file(p, FILE_KEYRING))
 		carry_keys(p, ring);
-	remove_unconfirmed(p);
+	files_keyring_confirm(p);
 	write_keyring(p, FILE_KEYRING, ring, on_keys_saved);
-}
-
-/* Returns true if the pool has another member, and encrypted input. */
-static bool
-key_works(const struct pool *p)
-{
-	return p != NULL && p->layers.sealed &&
-	    swim_count_alive(serf_swim(p->serf)) > 0;
-}
-
-static bool
-has_client(const struct pool *p)
-{
-	const struct serf_member	*m;
-	uint32_t			 i = 0;
-
-	while ((m = serf_member_next(p->serf, &i)) != NULL)
-		if (!consul_valid_server(ident_meta(m->id)))
-			return true;
-	return false;
-}
-
-void
-files_keyring_confirm(struct gossipd *g)
-{
-	struct pool	*wan = pool_of(g, true);
-
-	if ((!g->lan.key_unconfirmed && !g->wan.key_unconfirmed) ||
-	    (!key_works(&g->lan) && !key_works(wan)))
-		return;
-	/*
-	 * All servers of a new datacenter can have the same mistyped key.  Its
-	 * clients keep that key, so the LAN pool must then keep it too.
-	 */
-	if (wan == NULL || g->conf.start_join_wan.n == 0 ||
-	    pool_count_servers(wan, 1) > 0) {
-		remove_unconfirmed(&g->lan);
-		remove_unconfirmed(&g->wan);
-	} else if (g->lan.key_unconfirmed && has_client(&g->lan))
-		remove_unconfirmed(&g->lan);
 }
 
 void
@@ -291,7 +252,7 @@ files_keyring_undo(struct pool *p)
 {
 	if (p->keyring_new) {
 		remove_keyring(p, FILE_KEYRING);
-		remove_unconfirmed(p);
+		remove_keyring(p, FILE_UNCONFIRMED);
 	}
 	p->keyring_new = false;
 }
@@ -418,6 +379,39 @@ files_keyring(struct pool *p)
 	}
 	free(path);
 	return rc;
+}
+
+/* ---- a client's home cluster ---- */
+
+char *
+files_read_home(const struct pool *p, size_t max, size_t *len)
+{
+	char	*path = path_of(p, FILE_HOME), *text = NULL;
+
+	errno = ENOENT;
+	if (path != NULL)
+		text = file_read(path, max, len);
+	free(path);
+	return text;
+}
+
+static void
+on_home_saved(void *arg, int error)
+{
+	if (error != 0)
+		log_warnx("cannot write %s: %s", file_name(arg, FILE_HOME),
+		    writer_strerror(error));
+}
+
+void
+files_save_home(struct pool *p, const char *text)
+{
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_str(&w, text);
+	change(p, FILE_HOME, WRITER_REPLACE, &w, on_home_saved);
+	wb_free(&w);
 }
 
 /* ---- snapshot ---- */

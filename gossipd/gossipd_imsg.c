@@ -15,7 +15,9 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/types/cluster_id.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/home_keeper.h"
 #include "gossipd/reunion.h"
 #include "gossipd/serf/notes.h"
 #include "gossipd/swim/tags.h"
@@ -169,6 +171,8 @@ extent_of(const struct gossipd *g)
 static void
 send_list(struct gossipd *g, struct ipc *ipc)
 {
+	if (ipc != NULL && ipc == child_link(g->child, PROC_RPCD))
+		home_keeper_send(g->home);
 	ipc_send(ipc, IMSG_MEMBERS_BEGIN, 0, NULL, 0, -1);
 	send_pool(pool_of(g, false), ipc);
 	send_pool(pool_of(g, true), ipc);
@@ -412,6 +416,22 @@ on_member_gone(struct gossipd *g, const struct imsg *m)
 		    (int)m->len, (const char *)m->body);
 }
 
+static void
+on_voters(struct gossipd *g, const struct imsg *im)
+{
+	struct msg_voters	m;
+
+	if (!imsg_read(im, &msg_voters_schema, &m))
+		return;
+	/* catalogd reports nothing while it leaves. */
+	if (m.cluster != 0 && m.cluster != g->cluster && !g->leaving) {
+		g->cluster = m.cluster;
+		pool_retag(&g->lan);
+	}
+	reunion_set_voters(&g->lan, &m.voters);
+	schema_clear(&msg_voters_schema, &m);
+}
+
 void
 imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
     const struct imsg *m)
@@ -433,7 +453,10 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		on_member_gone(g, m);
 		break;
 	case IMSG_VOTERS:
-		reunion_set_voters(&g->lan, m);
+		on_voters(g, m);
+		break;
+	case IMSG_HOME_FOUND:
+		home_keeper_found(g->home, m);
 		break;
 	case IMSG_PROMOTE:
 		clash_log_begun(g);

@@ -34,6 +34,8 @@
 #include "common/base/util.h"
 #include "common/join/cloud_query.h"
 #include "common/response/consul_version.h"
+#include "common/types/cluster_id.h"
+#include "gossipd/dev_yield.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/reunion.h"
@@ -117,6 +119,7 @@ start_join_ended(struct gossipd *g)
 	if (refuse_founding(g, g->start_joins == 1) || --g->start_joins > 0)
 		return;
 	clash_report(g);
+	dev_yield_review(g);
 	servers = founding_other_server(g) != NULL;
 	ipc_send(child_parent(g->child), IMSG_JOINED, 0, &servers, 1, -1);
 }
@@ -621,7 +624,9 @@ retry_flood(struct gossipd *g, const struct serf_member *m)
 	struct strs		 list = { 0 };
 	char			 addr[ADDR_TEXT_MAX];
 
-	if (wan == NULL || g->leaving ||
+	/* A dev agent that becomes a client would fail in the WAN pool. */
+	if (wan == NULL || g->leaving || g->agent.dev ||
+	    tag_has(ident_meta(m->id), TAG_DEV) ||
 	    joins_running(g) >= FLOOD_JOINS_MAX || !flood_address(m, &ss) ||
 	    m->id->num == swim_self(serf_swim(g->lan.serf))->num ||
 	    in_wan(g, wan, m))

@@ -2,6 +2,7 @@
  * One pool: its settings, this node's start in it, and its clock.  LAN and WAN
  * differ in a few values here and in consul.c, nowhere else.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <bsd/stdlib.h>
@@ -12,6 +13,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/types/cluster_id.h"
 #include "common/types/names.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/route_mtu.h"
@@ -233,6 +235,18 @@ read_allowed(struct pool *p)
 	return 0;
 }
 
+static void
+put_cluster_tags(const struct gossipd *g, struct strmap *tags)
+{
+	char	text[CLUSTER_ID_SIZE];
+
+	(void)snprintf(text, sizeof(text), CLUSTER_ID_FORMAT,
+	    (unsigned long long)g->cluster);
+	strmap_put(tags, TAG_CLUSTER, text);
+	if (g->agent.dev)
+		tags_put_number(tags, TAG_DEV, g->started_ms);
+}
+
 /* Tags as they travel; the caller frees them. */
 static void
 put_tags(const struct pool *p, struct wbuf *meta)
@@ -250,6 +264,8 @@ put_tags(const struct pool *p, struct wbuf *meta)
 		strmap_put(&tags, TAG_SHARED_CHECKS, "2");
 	if (!p->wan && p->g->conf.through_servers)
 		strmap_put(&tags, TAG_RELAY, "1");
+	if (!p->wan && p->g->agent.server)
+		put_cluster_tags(p->g, &tags);
 	for (size_t i = 0; i < copied->n; i++)
 		strmap_put(&tags, copied->item[i].key, copied->item[i].val);
 	wb_init(meta, 0);

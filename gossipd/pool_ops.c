@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/join/node_identity.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/home_keeper.h"
 #include "gossipd/reunion.h"
 #include "gossipd/swim/path.h"
 #include "gossipd/swim/tags.h"
@@ -275,6 +276,7 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 		rejections_forget(p, &m->id->addr);
 	pool_note_features(p, ident_meta(m->id));
 	remember(p, ev, m);
+	home_keeper_member(p->g->home, ev, m);
 	imsg_member(p, m);
 	if (!p->wan && (ev == SERF_JOINED || ev == SERF_UPDATED))
 		retry_flood(p->g, m);
@@ -283,6 +285,15 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 	if (ev == SERF_FAILED || ev == SERF_LEFT)
 		retry_server_gone(p);
 	reunion_note_server(p, ev, m);
+	p->g->dev_review_due = true;
+}
+
+static void
+on_unknown_left(void *arg, struct span name)
+{
+	struct pool	*p = arg;
+
+	home_keeper_forget(p->g->home, name);
 }
 
 static void
@@ -389,5 +400,5 @@ const struct serf_ops pool_serf_ops = {
 	.admit = on_admit, .member = on_member, .event = on_event,
 	.suspicion = on_suspicion, .conflict = on_conflict, .notes = on_notes,
 	.save_keys = on_save_keys, .sealed = on_sealed, .left = on_left,
-	.note = on_note,
+	.note = on_note, .unknown_left = on_unknown_left,
 };

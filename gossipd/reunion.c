@@ -283,17 +283,14 @@ release_rejoin(struct pool *p)
 /* ---- the interface ---- */
 
 void
-reunion_set_voters(struct pool *p, const struct imsg *m)
+reunion_set_voters(struct pool *p, const struct raft_server_vec *list)
 {
-	struct raft_configuration	conf;
-	struct strmap			voters = { 0 };
+	struct strmap voters = { 0 };
 
-	if (p->reunion == NULL ||
-	    !imsg_read(m, &raft_configuration_schema, &conf))
+	if (p->reunion == NULL)
 		return;
-	for (size_t i = 0; i < conf.servers.n; i++)
-		add_voter(p, &conf.servers.item[i], &voters);
-	schema_clear(&raft_configuration_schema, &conf);
+	for (size_t i = 0; i < list->n; i++)
+		add_voter(p, &list->item[i], &voters);
 	strmap_clear(&p->reunion->voters);
 	p->reunion->voters = voters;
 	release_rejoin(p);

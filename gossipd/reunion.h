@@ -15,15 +15,15 @@
 
 #include "gossipd/serf/serf.h"
 
-struct imsg;
 struct pool;
+struct raft_server_vec;
 
 /* Does nothing on a client.  Call it after the pool's first joins have begun. */
 void reunion_start(struct pool *);
 /* Call it when no join is running any more. */
 void reunion_stop(struct pool *);
-/* Takes IMSG_VOTERS for the LAN pool. */
-void reunion_set_voters(struct pool *, const struct imsg *);
+/* Takes the voters that catalogd has reported, for the LAN pool. */
+void reunion_set_voters(struct pool *, const struct raft_server_vec *);
 /* Notes a change of a member that is a server. */
 void reunion_note_server(struct pool *, enum serf_event,
     const struct serf_member *);

@@ -360,7 +360,7 @@ choose(struct link_call *c, const char **why)
 	struct forward		*f = c->f;
 	const struct server_id	*id;
 
-	*why = ERR_NO_SERVERS;
+	*why = servers_none_error(f->servers);
 	if (c->direct.name != NULL)
 		return &c->direct;
 	if (c->dc != NULL)

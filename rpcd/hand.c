@@ -319,7 +319,7 @@ static const char *
 choose_server(struct hand *h, const char *address, struct server_id *to)
 {
 	const struct server_id	*known = NULL;
-	const char		*why = ERR_NO_SERVERS;
+	const char		*why = servers_none_error(h->servers);
 	size_t			 n;
 
 	memset(to, 0, sizeof(*to));

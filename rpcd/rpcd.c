@@ -293,6 +293,9 @@ on_start(struct child *c, void *arg)
 		    rpcd_send_silence, r);
 		forward_set_silence(r->forward, r->silence);
 	}
+	if (!is_serving(r))
+		r->home_probe = home_probe_new(ev, r->pool, r->servers,
+		    rpcd_send_home_found, r);
 	r->calls = calls_new(ev);
 	r->serve = serve_new(ev, r->calls, &r->tls);
 	serve_set_known(r->serve, r->known);
@@ -346,6 +349,7 @@ on_stop(struct child *c, void *arg)
 	reach_free(r->reach);
 	forward_free(r->forward);
 	silence_free(r->silence);
+	home_probe_free(r->home_probe);
 	probes_free(r->probes);
 	pool_free(r->pool);
 	servers_free(r->servers);

@@ -9,6 +9,7 @@
 #include "rpcd/enroll.h"
 #include "rpcd/forward.h"
 #include "rpcd/hand.h"
+#include "rpcd/home_probe.h"
 #include "rpcd/pool.h"
 #include "rpcd/probes.h"
 #include "rpcd/reach.h"
@@ -39,6 +40,7 @@ struct rpcd {
 	struct reach		*reach;
 	struct rebalance	*rebalance;	/* on clients alone */
 	struct silence		*silence;	/* NULL on a server */
+	struct home_probe	*home_probe;	/* NULL on a server */
 	struct calls		*calls;		/* to catalogd */
 	struct roots		*roots;		/* NULL: Connect's CA counts for
 						   nothing here */
@@ -54,6 +56,8 @@ void rpcd_link(struct child *, enum proc, struct ipc *, void *arg);
 void rpcd_fail_over(void *rpcd);
 /* Reports to catalogd whether the servers are silent. */
 silence_fn rpcd_send_silence;
+/* Reports the result of a probe to gossipd. */
+home_found_fn rpcd_send_home_found;
 /* Answers a call of catalogd: a forward_answer_fn. */
 void rpcd_answer(uint32_t id, enum call_status, const char *error,
     const uint8_t *body, size_t len, void *arg);

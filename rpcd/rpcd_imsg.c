@@ -3,6 +3,7 @@
  * catalogd.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -28,6 +29,7 @@ rpcd_fail_over(void *arg)
 
 	forward_fail_over(r->forward);
 	hand_review_streams(r->hand);
+	home_probe_review(r->home_probe);
 }
 
 /*
@@ -74,6 +76,27 @@ on_member(struct rpcd *r, const struct imsg *m)
 	enroll_servers(r->enroll);
 	fail_over(r, &member);
 	schema_clear(&member_schema, &member);
+}
+
+static void
+on_home(struct rpcd *r, const struct imsg *m)
+{
+	struct msg_home	 home;
+
+	if (!imsg_read(m, &msg_home_schema, &home))
+		return;
+	servers_set_home(r->servers, &home);
+	schema_clear(&msg_home_schema, &home);
+	rpcd_fail_over(r);
+}
+
+void
+rpcd_send_home_found(const char *cluster, void *arg)
+{
+	struct rpcd	*r = arg;
+
+	ipc_send(child_link(r->child, PROC_GOSSIPD), IMSG_HOME_FOUND, 0, cluster,
+	    strlen(cluster), -1);
 }
 
 static void
@@ -146,6 +169,9 @@ rpcd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		servers_end(r->servers);
 		known_end(r->known);
 		rpcd_fail_over(r);
+		break;
+	case IMSG_HOME:
+		on_home(r, m);
 		break;
 	case IMSG_EVENT:
 		/* User events are catalogd's. */

@@ -1,6 +1,7 @@
 /*
  * The list of servers, made from members, and its order.
  */
+#include <bsd/string.h>
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,8 @@
 #define PROBE_JITTER_MS		500
 /* A server that has lost its leader usually has another after this time. */
 #define ELECTION_MS		2000
+/* An error lists this many servers, so that it fits IMSG_DIAL_FAILED. */
+#define ERROR_NAMES_MAX		5
 
 struct entry {
 	TAILQ_ENTRY(entry)	 entry;
@@ -30,6 +33,7 @@ struct entry {
 	uint64_t		 overdue_ms;	/* first failure + election */
 	uint64_t		 failed_ms;	/* of the last failed probe */
 	uint64_t		 passed_ms;	/* of the last good one */
+	char			 cluster[CLUSTER_ID_SIZE];	/* "": no tag */
 	bool			 failing;	/* its last probe has failed */
 	bool			 left;		/* and another had a leader */
 	bool			 took_over;	/* from Consul's servers */
@@ -55,6 +59,8 @@ struct servers {
 	bool		 listing;
 	bool		 following;	/* this node is a follower */
 	struct name_set	 alive;		/* all members of the LAN pool */
+	struct msg_home	 home;
+	char		*shun_error;	/* for servers_none_error() */
 };
 
 struct servers *
@@ -112,6 +118,8 @@ servers_free(struct servers *s)
 	while (!TAILQ_EMPTY(&s->remotes))
 		remote_free(s, TAILQ_FIRST(&s->remotes));
 	name_set_clear(&s->alive);
+	schema_clear(&msg_home_schema, &s->home);
+	free(s->shun_error);
 	free(s->dc);
 	free(s);
 }
@@ -305,6 +313,112 @@ entry_preferred(const struct entries *list)
 	return best;
 }
 
+/* ---- several clusters in the LAN pool ---- */
+
+static bool
+is_home(const struct servers *s, const struct entry *e)
+{
+	return e->cluster[0] != '\0' && str_equal(e->cluster, s->home.cluster);
+}
+
+/* A server that is starting may turn out to be one of a shunned cluster. */
+static bool
+is_shunned(const struct servers *s, const struct entry *e)
+{
+	if (strcmp(e->cluster, CLUSTER_ID_NONE) == 0)
+		return s->home.shunned.n > 0 &&
+		    !strs_has(&s->home.servers, e->id.name);
+	return strs_has(&s->home.shunned, e->cluster);
+}
+
+static void
+local_exclude(struct servers *s)
+{
+	struct entry	*e;
+
+	entries_exclude(&s->list, s->following);
+	TAILQ_FOREACH(e, &s->list, entry)
+		e->excluded |= is_shunned(s, e);
+}
+
+/* Puts the home cluster first, so that a newcomer gets no call before a probe. */
+static void
+entry_set_cluster(struct servers *s, struct entry *e, const char *cluster)
+{
+	struct entry	*other;
+
+	if (strcmp(e->cluster, cluster) == 0)
+		return;
+	(void)strlcpy(e->cluster, cluster, sizeof(e->cluster));
+	TAILQ_REMOVE(&s->list, e, entry);
+	TAILQ_FOREACH(other, &s->list, entry)
+		if (is_home(s, e) && other->cluster[0] != '\0' &&
+		    !is_home(s, other)) {
+			TAILQ_INSERT_BEFORE(other, e, entry);
+			return;
+		}
+	TAILQ_INSERT_TAIL(&s->list, e, entry);
+}
+
+void
+servers_set_home(struct servers *s, const struct msg_home *home)
+{
+	struct wbuf	 w;
+
+	schema_clear(&msg_home_schema, &s->home);
+	schema_copy(&msg_home_schema, &s->home, home);
+	local_exclude(s);
+	wb_init(&w, 0);
+	wb_str(&w, ERR_NO_SERVERS "; this client shuns another cluster while "
+	    "its own servers are members; if they are gone for good, run "
+	    "force-leave here for each of them:");
+	for (size_t i = 0; i < home->servers.n && i < ERROR_NAMES_MAX; i++)
+		wb_printf(&w, " %.128s", home->servers.item[i]);
+	free(s->shun_error);
+	s->shun_error = wb_detach_str(&w);
+}
+
+const char *
+servers_none_error(const struct servers *s)
+{
+	const struct entry	*e;
+
+	TAILQ_FOREACH(e, &s->list, entry)
+		if (strs_has(&s->home.shunned, e->cluster))
+			return s->shun_error;
+	return ERR_NO_SERVERS;
+}
+
+static bool
+has_rivals(const struct servers *s)
+{
+	const struct entry	*e, *first = NULL;
+
+	TAILQ_FOREACH(e, &s->list, entry) {
+		if (e->excluded || e->cluster[0] == '\0' ||
+		    strcmp(e->cluster, CLUSTER_ID_NONE) == 0)
+			continue;
+		if (first == NULL)
+			first = e;
+		else if (strcmp(e->cluster, first->cluster) != 0)
+			return true;
+	}
+	return false;
+}
+
+const struct server_id *
+servers_in_doubt(const struct servers *s)
+{
+	const struct entry	*e;
+
+	if (s->listing || !has_rivals(s))
+		return NULL;
+	TAILQ_FOREACH(e, &s->list, entry)
+		if (is_home(s, e) && entry_usable(&s->list, e))
+			return &e->id;
+	return servers_first(s);
+}
+
 /* ---- other datacenters ---- */
 
 static struct remote *
@@ -494,7 +608,7 @@ servers_end(struct servers *s)
 		if (!e->seen)
 			entry_drop(s, e);
 	remotes_forget(s, NULL);
-	entries_exclude(&s->list, s->following);
+	local_exclude(s);
 	remotes_exclude(s);
 }
 
@@ -533,6 +647,7 @@ local_member(struct servers *s, const struct member *m)
 		s->n++;
 	}
 	entry_set(s, e, m, &addr);
+	entry_set_cluster(s, e, str_or(strmap_get(&m->tags, TAG_CLUSTER), ""));
 }
 
 void
@@ -545,7 +660,7 @@ servers_member(struct servers *s, const struct member *m)
 		remotes_exclude(s);
 	} else {
 		local_member(s, m);
-		entries_exclude(&s->list, s->following);
+		local_exclude(s);
 	}
 }
 
@@ -698,7 +813,8 @@ servers_shuffled(const struct servers *s, struct rng *rng, struct strs *out)
 
 	memset(out, 0, sizeof(*out));
 	TAILQ_FOREACH(e, &s->list, entry)
-		strs_add(out, e->id.name);
+		if (!is_shunned(s, e))
+			strs_add(out, e->id.name);
 	for (i = out->n; i > 1; i--) {
 		j = rng_below(rng, (uint32_t)i);
 		t = out->item[i - 1];

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "common/types/cluster_id.h"
 #include "common/types/msg.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
@@ -41,6 +42,15 @@ void servers_set_following(struct servers *);
 void servers_begin(struct servers *);
 void servers_end(struct servers *);
 void servers_member(struct servers *, const struct member *);
+/* Takes a client's IMSG_HOME.  The servers that it shuns are never chosen. */
+void servers_set_home(struct servers *, const struct msg_home *);
+/*
+ * If the live servers that are not shunned belong to several clusters, returns
+ * the one whose response settles that.  Otherwise returns NULL.
+ */
+const struct server_id *servers_in_doubt(const struct servers *);
+/* Returns the error for a call when servers_first() is NULL (borrowed). */
+const char *servers_none_error(const struct servers *);
 
 /*
  * Is the member an alive server of the datacenter, by its tags?  True: its
@@ -128,7 +138,7 @@ void servers_each_cut_off(const struct servers *,
     bool (*is_down)(const struct server_id *, void *arg),
     void (*fn)(const char *dc, size_t servers, void *arg), void *arg);
 
-/* The names in a random order; strs_clear() it. */
+/* The names that are not shunned, in a random order; strs_clear() it. */
 void servers_shuffled(const struct servers *, struct rng *, struct strs *);
 /* Takes an order over, if its first is still known. */
 void servers_adopt(struct servers *, const struct strs *);

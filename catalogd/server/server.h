@@ -59,7 +59,8 @@ void server_report(struct server *, struct loop_report *);
 /* Returns true if it has no log, and that many servers cannot create one. */
 bool server_awaits_peers(const struct server *, size_t alive);
 /* Adds the ID and the address of each voter in its Raft configuration. */
-void server_voters(const struct server *, struct raft_configuration *);
+struct msg_voters;
+void server_voters(const struct server *, struct msg_voters *);
 /* Takes over this node's conditions, which other nodes can ask for. */
 void server_set_conditions(struct server *, const struct condition_report *);
 /* Transfers leadership before a graceful leave, and then calls done(). */

@@ -178,7 +178,7 @@ err_is_no_leader(const char *error)
 bool
 err_is_no_servers(const char *error)
 {
-	return equals(error, ERR_NO_SERVERS);
+	return begins(error, ERR_NO_SERVERS);
 }
 
 bool

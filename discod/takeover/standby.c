@@ -15,6 +15,7 @@
 #include "common/snapshot/raft_dir.h"
 #include "common/base/util.h"
 #include "discod/children.h"
+#include "discod/config/config_int.h"
 #include "discod/config/data_dir.h"
 #include "discod/listen.h"
 #include "discod/takeover/standby.h"
@@ -35,6 +36,24 @@ standby_has_log(const struct parent *p)
 	return found;
 }
 
+/* With the short timeouts of -dev, it would declare healthy members failed. */
+static void
+configure_dev_client(struct parent *p)
+{
+	const struct values	*v = p->cfg.values;
+	struct conf_gossip	*g = &p->cfg.gossip;
+
+	if (v_where(v, KEY_LAN_PROBE_INTERVAL) == NULL)
+		g->lan.probe_interval = 0;
+	if (v_where(v, KEY_LAN_PROBE_TIMEOUT) == NULL)
+		g->lan.probe_timeout = 0;
+	if (v_where(v, KEY_LAN_SUSPICION) == NULL)
+		g->lan.suspicion_mult = 0;
+	/* The new gossipd has no snapshot of the members. */
+	if (!strs_has(&g->retry_join, p->yielded_to))
+		strs_add(&g->retry_join, p->yielded_to);
+}
+
 void
 standby_configure(struct parent *p)
 {
@@ -45,7 +64,9 @@ standby_configure(struct parent *p)
 		a->bootstrap = false;
 		a->bootstrap_expect = 0;
 	}
-	a->standby = p->standby;
+	if (p->yielded_to != NULL)
+		configure_dev_client(p);
+	a->standby = p->standby && p->yielded_to == NULL;
 	a->takeover = p->ballot != NULL;
 	a->follower = p->follower;
 	a->server = a->server && !p->standby;
@@ -63,7 +84,8 @@ standby_init(struct parent *p)
 static void
 change_role(struct parent *p, bool server)
 {
-	p->standby = p->follower = !server;
+	p->standby = !server;
+	p->follower = !server && p->yielded_to == NULL;
 	p->cfg.agent.server = true;
 	standby_configure(p);
 	for (size_t i = 0; i < NELEM(changing); i++)
@@ -74,7 +96,7 @@ change_role(struct parent *p, bool server)
 void
 standby_promote(struct parent *p, const char *why)
 {
-	if (!p->standby || p->phase != SUITE_RUNNING ||
+	if (!p->cfg.agent.standby || p->phase != SUITE_RUNNING ||
 	    listen_as_server(p) == -1)
 		return;
 	log_info("standby: %s; this node is now a server", why);
@@ -85,4 +107,19 @@ void
 standby_demote(struct parent *p)
 {
 	change_role(p, false);
+}
+
+void
+standby_yield(struct parent *p, const char *server)
+{
+	if (!p->cfg.agent.dev || !p->cfg.agent.server ||
+	    (p->phase != SUITE_STARTING && p->phase != SUITE_RUNNING))
+		return;
+	log_warnx("-dev: %s is already a server; this agent becomes its client, "
+	    "keeps its services, and drops its keys and other data", server);
+	p->yielded_to = xstrdup(server);
+	p->was_standby = true;
+	p->log_pending = false;
+	listen_as_client(p);
+	standby_demote(p);
 }

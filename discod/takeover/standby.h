@@ -26,4 +26,10 @@ void standby_promote(struct parent *, const char *why);
 /* Turns a running server without a log into a follower, in the same way. */
 void standby_demote(struct parent *);
 
+/*
+ * Turns a server with -dev into a client for good, also during its start.  It
+ * joins the server at that gossip address.  Does nothing on any other node.
+ */
+void standby_yield(struct parent *, const char *server);
+
 #endif

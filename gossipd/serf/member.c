@@ -276,8 +276,13 @@ serf_leave_intent(struct serf *s, const struct sf_leave *m, bool hearsay)
 	struct serf_member	*x = find(s, m->node);
 
 	serf_witness(&s->clock.member, m->ltime);
-	if (x == NULL)
-		return intent_keep(s, m->node, m->ltime, true, hearsay);
+	if (x == NULL) {
+		if (!intent_keep(s, m->node, m->ltime, true, hearsay))
+			return false;
+		if (s->ops.unknown_left != NULL)
+			s->ops.unknown_left(s->arg, m->node);
+		return true;
+	}
 	if (m->ltime <= x->ltime)
 		return false;
 	if (is_self(s, x) && s->step == LEAVE_NOT) {

@@ -407,6 +407,14 @@ serf_force_leave(struct serf *s, uint64_t now, struct span name, bool erase)
 	return 0;
 }
 
+void
+serf_force_leave_unknown(struct serf *s, uint64_t now, struct span name,
+    bool erase)
+{
+	s->now = now;
+	send_leave_intent(s, name, erase, false);
+}
+
 /* ---- the clock ---- */
 
 void

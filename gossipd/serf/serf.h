@@ -72,6 +72,8 @@ struct serf_ops {
 		    bool join);
 	void	(*member)(void *arg, enum serf_event,
 		    const struct serf_member *);
+	/* A node that is no known member is said to have left.  May be NULL. */
+	void	(*unknown_left)(void *arg, struct span name);
 	/* A member became a suspect, or refuted that.  May be NULL. */
 	void	(*suspicion)(void *arg, const struct serf_member *);
 	/*
@@ -125,6 +127,9 @@ void serf_leave(struct serf *, uint64_t now);
 bool serf_leaving(const struct serf *);
 /* Makes a failed member left; prune: and forgotten.  -1: no such member. */
 int serf_force_leave(struct serf *, uint64_t now, struct span name, bool prune);
+/* The same for a node that only others may know. */
+void serf_force_leave_unknown(struct serf *, uint64_t now, struct span name,
+    bool prune);
 /* Sends a user event.  NULL, or why not. */
 const char *serf_fire(struct serf *, uint64_t now, struct span name,
     struct span payload, bool coalesce);

@@ -12,6 +12,7 @@
 #include "common/privsep/ipc.h"
 #include "common/types/acl.h"
 #include "common/types/agent.h"
+#include "common/types/cluster_id.h"
 #include "common/types/conf.h"
 #include "common/types/connect.h"
 #include "common/types/msg.h"

@@ -511,6 +511,68 @@ START_TEST(no_server_is_avoided_while_none_has_a_leader)
 }
 END_TEST
 
+static void
+tell_cluster(struct servers *s, const char *name, const char *cluster)
+{
+	struct member	 m;
+
+	make_server(&m, name, "10.0.0.2");
+	strmap_put(&m.tags, TAG_CLUSTER, cluster);
+	servers_member(s, &m);
+	schema_clear(&member_schema, &m);
+}
+
+/* The home cluster is "a", and has the server a1. */
+static void
+set_home(struct servers *s, const char *shunned)
+{
+	struct msg_home	 home = { .cluster = xstrdup("a") };
+
+	if (shunned != NULL) {
+		strs_add(&home.shunned, shunned);
+		strs_add(&home.servers, "a1");
+	}
+	servers_set_home(s, &home);
+	schema_clear(&msg_home_schema, &home);
+}
+
+START_TEST(home_cluster_comes_first_and_settles_a_doubt)
+{
+	struct servers	*s = servers_new("dc1");
+
+	set_home(s, NULL);
+	tell_cluster(s, "b1", "b");
+	ck_assert_ptr_null(servers_in_doubt(s));
+	tell_cluster(s, "a1", "a");
+	tell_cluster(s, "a2", "a");
+	ck_assert_str_eq(first(s), "a1");
+	/* It has lost its disk, and has created a cluster. */
+	tell_cluster(s, "a1", "c");
+	ck_assert_str_eq(first(s), "a2");
+	servers_failed(s, "a2");
+	ck_assert_str_eq(servers_in_doubt(s)->name, "a2");
+	servers_free(s);
+}
+END_TEST
+
+START_TEST(shunned_cluster_is_never_chosen)
+{
+	struct servers	*s = servers_new("dc1");
+
+	tell_cluster(s, "b1", "b");
+	tell_cluster(s, "b2", CLUSTER_ID_NONE);
+	set_home(s, "b");
+	ck_assert_str_eq(first(s), "none");
+	ck_assert_ptr_nonnull(strstr(servers_none_error(s), "force-leave"));
+	tell_cluster(s, "a1", CLUSTER_ID_NONE);
+	ck_assert_str_eq(first(s), "a1");
+	ck_assert_ptr_null(servers_in_doubt(s));
+	set_home(s, NULL);
+	ck_assert_str_eq(first(s), "b1");
+	servers_free(s);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -537,5 +599,7 @@ main(void)
 	tcase_add_test(tc,
 	    outage_of_all_servers_moves_nothing_and_adds_no_probes);
 	tcase_add_test(tc, no_server_is_avoided_while_none_has_a_leader);
+	tcase_add_test(tc, home_cluster_comes_first_and_settles_a_doubt);
+	tcase_add_test(tc, shunned_cluster_is_never_chosen);
 	return unit_case_run("rpcd_servers", tc);
 }
