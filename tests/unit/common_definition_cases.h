@@ -95,7 +95,7 @@ static const struct def_case def_cases[] = {
 	{ CHK("\"alias_service\":\"s\""), TAKEN, NULL, NULL },
 	{ CHK("\"alias_service\":\"s\",\"interval\":\"9s\""), TAKEN, NULL,
 	    NULL },
-	{ CHK(TCP ",\"http\":\"http://a/\""), TAKEN, NULL, NULL },
+	{ CHK(TCP ",\"http\":\"http://a/\""), WARNED, NULL, NULL },
 	{ CHK("\"docker_container_id\":\"f\",\"ttl\":\"9s\""), TAKEN, NULL,
 	    NULL },
 	{ CHK(TCP ",\"status\":\"failing\""), WARNED, "400 Bad check status",
