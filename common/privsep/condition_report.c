@@ -47,14 +47,13 @@ one_line(const char *text, size_t max)
 	return copy;
 }
 
-/* Returns true if at directly follows the name of one of our commands. */
+/* Returns true if at follows one of our commands and its flags. */
 static bool
 is_operand(const char *text, const char *at)
 {
 	for (; (text = strstr(text, COMMAND)) != NULL && text < at; text++)
 		if (text + strspn(text, COMMAND_CHARS) == at)
-			return at[-1] == ' ' &&
-			    memmem(text, (size_t)(at - text), " -", 2) == NULL;
+			return at[-1] == ' ';
 	return false;
 }
 

@@ -85,8 +85,8 @@ START_TEST(argument_does_not_become_an_option)
 	assert_text(shell_operands("web", "-stale"), "-- web -stale");
 	ck_assert_str_eq(fix, "On -a run: discoctl why -- -a 'b c'");
 	free(fix);
-	fix = condition_text("discoctl ticket -node {}", "-a", NULL);
-	ck_assert_str_eq(fix, "discoctl ticket -node -a");
+	fix = condition_text("discoctl x -y={}; discoctl x -z {}", "-a", NULL);
+	ck_assert_str_eq(fix, "discoctl x -y=-a; discoctl x -z -- -a");
 	free(fix);
 }
 END_TEST
