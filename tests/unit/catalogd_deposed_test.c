@@ -13,7 +13,7 @@
 #include "tests/unit/catalogd_acl_stage.h"
 
 #define UNKNOWN		"22222222-2222-4222-8222-222222222222"
-#define MULTIPLIER	1000	/* the leader must not step down by itself */
+#define MULTIPLIER	1000	/* the leader must not step down */
 
 static const char *const exempt[] = {
 	"Coordinate.Update",
