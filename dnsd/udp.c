@@ -18,6 +18,7 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/pktinfo.h"
 #include "dnsd/udp.h"
 
 #define UDP_BATCH 128
@@ -26,16 +27,11 @@
 #define UDP_QUERY_MAX 1500	/* a longer query is none */
 #define UDP_SOCKETS_MAX 64
 
-union control {
-	struct cmsghdr	align;
-	char		bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
-};
-
 struct udp_batch {
 	struct mmsghdr	in[UDP_BATCH], out[UDP_BATCH];
 	struct iovec	in_iov[UDP_BATCH], out_iov[UDP_BATCH];
 	struct sockaddr_storage addr[UDP_BATCH];
-	union control	control[UDP_BATCH];
+	union pktinfo_buffer control[UDP_BATCH];
 	uint8_t		query[UDP_BATCH][UDP_QUERY_MAX];
 	uint8_t		answer[UDP_ANSWERS];
 	size_t		used;		/* bytes of answer[] */
@@ -79,42 +75,18 @@ bound_to_any(int fd)
 }
 
 static void
-ask_local(int fd)
-{
-	int	on = 1;
-
-	/* One fits the socket's family; an IPv6 socket may need both. */
-	(void)setsockopt(fd, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
-	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
-}
-
-static void
 read_local(struct origin *o, struct msghdr *h)
 {
-	struct in6_pktinfo	 i6;
-	struct in_pktinfo	 i4;
-	struct cmsghdr		*c;
+	struct pktinfo	to;
 
-	o->local_len = 0;
-	for (c = CMSG_FIRSTHDR(h); c != NULL; c = CMSG_NXTHDR(h, c)) {
-		if (c->cmsg_level == IPPROTO_IP &&
-		    c->cmsg_type == IP_PKTINFO) {
-			memcpy(&i4, CMSG_DATA(c), sizeof(i4));
-			memcpy(o->local, &i4.ipi_addr, 4);
-			o->local_len = 4;
-			o->ifindex = (uint32_t)i4.ipi_ifindex;
-		} else if (c->cmsg_level == IPPROTO_IPV6 &&
-		    c->cmsg_type == IPV6_PKTINFO) {
-			memcpy(&i6, CMSG_DATA(c), sizeof(i6));
-			memcpy(o->local, &i6.ipi6_addr, 16);
-			o->local_len = 16;
-			o->ifindex = i6.ipi6_ifindex;
-		}
-	}
+	pktinfo_read(&to, h);
+	memcpy(o->local, to.ip, sizeof(o->local));
+	o->local_len = to.len;
+	o->ifindex = to.ifindex;
 }
 
 static void
-put_control(struct msghdr *h, union control *u, int level, int type,
+put_control(struct msghdr *h, union pktinfo_buffer *u, int level, int type,
     const void *p, size_t n)
 {
 	struct cmsghdr	*c;
@@ -130,7 +102,7 @@ put_control(struct msghdr *h, union control *u, int level, int type,
 }
 
 static void
-write_local(const struct origin *o, struct msghdr *h, union control *u)
+write_local(const struct origin *o, struct msghdr *h, union pktinfo_buffer *u)
 {
 	struct in6_pktinfo	i6 = { 0 };
 	struct in_pktinfo	i4 = { 0 };
@@ -267,7 +239,7 @@ udp_reply(struct udp *u, const struct origin *o, const uint8_t *p, size_t n)
 {
 	struct iovec	iov = { (void *)(uintptr_t)p, n };
 	struct msghdr	h = { .msg_iov = &iov, .msg_iovlen = 1 };
-	union control	control;
+	union pktinfo_buffer control;
 	struct sockaddr_storage ss;
 
 	if (o->socket >= u->n || n == 0)
@@ -317,7 +289,7 @@ udp_add(struct udp *u, int fd)
 	s->index = u->n;
 	s->any = bound_to_any(fd);
 	if (s->any)
-		ask_local(fd);
+		pktinfo_enable(fd);
 	u->socket[u->n++] = s;
 }
 

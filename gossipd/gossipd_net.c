@@ -22,8 +22,10 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/sockaddr/special.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/outsiders.h"
 #include "gossipd/swim/path.h"
 
 #define STREAMS_MAX	127		/* incoming, as for peers */
@@ -45,6 +47,7 @@ struct session {
 	struct frame		 frame;
 	size_t			 buffered;	/* bytes, in and out */
 	bool			 connected;
+	bool			 outside;	/* see outsiders.h */
 	bool			 answered;	/* ends when that is sent */
 	char			 peer[ADDR_TEXT_MAX];
 	struct sockaddr_storage	 addr;
@@ -277,9 +280,30 @@ answer_user(struct session *s)
 	session_end(s, NULL);
 }
 
+/* Returns true if it has answered a peer that must not learn the members. */
+static bool
+answer_outsider(struct session *s)
+{
+	struct pool		*p = s->p;
+	enum outsider_verdict	 verdict = outsiders_judge(&p->from,
+				    s->frame.msg, s->frame.len);
+
+	if (verdict == OUTSIDER_REFUSED) {
+		complain(s, "refused: " OUTSIDER_REFUSAL);
+		answer_error(s, OUTSIDER_REFUSAL);
+	} else if (verdict == OUTSIDER_LOOKS) {
+		wb_reset(&p->net->msg);
+		swim_state_write(serf_swim(p->serf), false, true, &p->net->msg);
+		session_finish(s, &p->net->msg);
+	}
+	return verdict != OUTSIDER_ACCEPTED;
+}
+
 static void
 answer(struct session *s)
 {
+	if (s->outside && answer_outsider(s))
+		return;
 	switch (s->frame.msg[0]) {
 	case ML_PING:
 		answer_ping(s);
@@ -588,6 +612,7 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 		return;
 	}
 	s = session_new(p, SESS_IN, ss);
+	s->outside = outsiders_restricted(p, &from) && socket_path_is_public(fd);
 	s->stream = stream_new(p->g->ev, fd, &session_ops, s);
 	stream_limit(s->stream, s->p->layers.frame_max + FRAME_SLACK);
 	stream_deadline(s->stream, pool_exchange_ms(p));

@@ -17,7 +17,10 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/pktinfo.h"
+#include "common/sockaddr/special.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/outsiders.h"
 #include "gossipd/swim/hub.h"
 
 #define UDP_BATCH	8
@@ -32,35 +35,63 @@ struct udp {
 	struct mmsghdr		 hdr[UDP_BATCH];
 	struct iovec		 iov[UDP_BATCH];
 	struct sockaddr_storage	 from[UDP_BATCH];
+	union pktinfo_buffer	 control[UDP_BATCH];
 	uint8_t			*buf;		/* unused pages are free */
 	uint64_t		 send_errors;
 	uint64_t		 quiet_ns;	/* no warning about them before */
 };
 
-struct arrival { struct pool *p; struct gaddr from; uint64_t now; };
+struct arrival {
+	struct pool	*p;
+	struct gaddr	 from;
+	uint64_t	 now;
+	bool		 outside;	/* see outsiders.h */
+	bool		 refused;	/* All its messages so far were. */
+};
 
 static void
 on_message(const uint8_t *m, size_t n, void *arg)
 {
 	struct arrival	*a = arg;
 
+	if (a->outside && outsiders_judge(&a->from, m, n) != OUTSIDER_ACCEPTED)
+		return;
+	a->refused = false;
 	serf_input(a->p->serf, a->now, &a->from, m, n);
 }
 
-static void
-on_datagram(struct pool *p, const struct sockaddr_storage *ss,
-    const uint8_t *m, size_t n, uint64_t now)
+static bool
+is_outside(const struct pool *p, const struct gaddr *from, struct msghdr *h)
 {
-	struct arrival	 a = { p, gaddr_from_sockaddr(ss), now };
+	struct pktinfo		local;
+	struct sockaddr_storage	source, to;
+
+	if (!outsiders_restricted(p, from))
+		return false;
+	pktinfo_read(&local, h);
+	return gaddr_to_sockaddr(from, &source) == 0 &&
+	    addr_from_bytes(local.ip, local.len, 0, &to) == 0 &&
+	    addr_path_is_public(&source, &to);
+}
+
+static void
+on_datagram(struct pool *p, struct msghdr *h, size_t n, uint64_t now)
+{
+	const struct sockaddr_storage	*ss = h->msg_name;
+	struct arrival	 a = { .p = p, .from = gaddr_from_sockaddr(ss),
+			    .now = now };
 	char		 text[ADDR_TEXT_MAX];
 	const char	*why;
 
+	a.refused = a.outside = is_outside(p, &a.from, h);
 	pool_observe(p, METRIC_UDP_RECEIVED, n);
 	p->source_allowed = pool_allowed(p, &a.from);
 	p->from = a.from;
-	why = packet_open(&p->layers, m, n, on_message, &a);
+	why = packet_open(&p->layers, h->msg_iov->iov_base, n, on_message, &a);
 	p->source_allowed = true;
 	p->from.len = 0;
+	if (why == NULL && a.refused)
+		why = OUTSIDER_REFUSAL;
 	if (why == NULL)
 		return;
 	p->bad_packets++;
@@ -84,16 +115,18 @@ on_readable(struct ev_io *io, int fd, int events, void *arg)
 	(void)io;
 	(void)events;
 	do {
-		for (i = 0; i < UDP_BATCH; i++)
+		for (i = 0; i < UDP_BATCH; i++) {
 			u->hdr[i].msg_hdr.msg_namelen = sizeof(u->from[i]);
+			u->hdr[i].msg_hdr.msg_controllen = sizeof(u->control[i]);
+		}
 		n = recvmmsg(fd, u->hdr, UDP_BATCH, MSG_DONTWAIT, NULL);
 		if (n == -1 && errno != EAGAIN && errno != EINTR &&
 		    errno != ECONNREFUSED)
 			log_warn("%scannot receive on the UDP socket",
 			    p->prefix);
 		for (i = 0; i < n; i++) {
-			on_datagram(p, &u->from[i], u->iov[i].iov_base,
-			    u->hdr[i].msg_len, now);
+			on_datagram(p, &u->hdr[i].msg_hdr, u->hdr[i].msg_len,
+			    now);
 			now = gossipd_now();
 		}
 	} while (n == UDP_BATCH && now < end);
@@ -183,7 +216,9 @@ udp_start(struct pool *p)
 		u->hdr[i].msg_hdr.msg_iov = &u->iov[i];
 		u->hdr[i].msg_hdr.msg_iovlen = 1;
 		u->hdr[i].msg_hdr.msg_name = &u->from[i];
+		u->hdr[i].msg_hdr.msg_control = &u->control[i];
 	}
+	pktinfo_enable(p->udp_fd);
 	if (getsockname(p->udp_fd, (struct sockaddr *)&ss, &len) == 0)
 		u->v6 = ss.ss_family == AF_INET6;
 	if (fd_nonblock(p->udp_fd) == -1)

@@ -70,6 +70,7 @@ set_limits(struct rpcd *r)
 	    (size_t)r->conf.max_conns_per_client : SIZE_MAX;
 	l.watch_memory = r->conf.watch_memory < SIZE_MAX ?
 	    (size_t)r->conf.watch_memory : SIZE_MAX;
+	l.private_only = r->conf.private_only;
 	serve_set_limits(r->serve, &l);
 	/* The other servers are assumed to have the same limit. */
 	if (r->agent.follower)

@@ -20,6 +20,7 @@
 #include "common/base/util.h"
 #include "common/net/capacity.h"
 #include "common/privsep/loop_report.h"
+#include "common/sockaddr/special.h"
 #include "rpcd/serve_i.h"
 
 #define SERVERS_FRACTION 16		/* more connections, for servers */
@@ -537,6 +538,24 @@ note_address_limit(const struct serve *s, const struct sockaddr_storage *addr)
 	    addr_ip(addr, ip, sizeof(ip)), s->limits.conns_per_ip);
 }
 
+/* Members call the advertised address, so they never take such a path. */
+static bool
+refuses_public(struct serve *s, int fd, const struct sockaddr_storage *addr)
+{
+	char	text[ADDR_TEXT_MAX];
+
+	if (!s->limits.private_only || !socket_path_is_public(fd))
+		return false;
+	if (ev_now(s->ev) >= s->public_warn_ms) {
+		s->public_warn_ms = ev_now(s->ev) + WARN_MS;
+		log_warnx("client %s: closed: this server has no ACLs or gossip "
+		    "key, so it does not serve public addresses at its public "
+		    "address; to allow that, set bind_addr",
+		    addr_text(addr, text, sizeof(text)));
+	}
+	return true;
+}
+
 static void
 on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 {
@@ -545,6 +564,10 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	char		 text[ADDR_TEXT_MAX];
 	bool		 allowed, full;
 
+	if (refuses_public(s, fd, addr)) {
+		close(fd);
+		return;
+	}
 	allowed = peers_conns(s->peers, addr) < s->limits.conns_per_ip;
 	if (allowed)
 		evict_grpc(s);
@@ -625,6 +648,7 @@ serve_set_limits(struct serve *s, const struct serve_limits *l)
 {
 	s->limits.handshake_ms = l->handshake_ms > 0 ? l->handshake_ms :
 	    HANDSHAKE_MS;
+	s->limits.private_only = l->private_only;
 	s->limits.left_ms = l->left_ms > 0 ? l->left_ms : LEFT_MS;
 	s->limits.conns_per_ip = l->conns_per_ip > 0 ? l->conns_per_ip :
 	    CONNS_PER_IP;

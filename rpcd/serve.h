@@ -25,6 +25,7 @@ struct serve_limits {
 	size_t		 conns_per_ip;
 	size_t		 memory;	/* requests and answers, of all */
 	size_t		 watch_memory;	/* see admission_set_memory() */
+	bool		 private_only;	/* see config_keep_private() */
 };
 
 /* calls: those on the link to catalogd. */

@@ -109,6 +109,7 @@ struct serve {
 	struct serve_calls	 held;		/* by age */
 	struct ev_timer		*hold_timer;
 	uint64_t		 full_warn_ms;	/* when to say it again */
+	uint64_t		 public_warn_ms; /* likewise */
 	bool			 up;
 	serve_hand_fn		*hand;		/* NULL: nobody */
 	void			*hand_arg;

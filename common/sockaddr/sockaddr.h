@@ -45,9 +45,6 @@ char *template_expand(const char *text, const struct iface_vec *, char **why);
  */
 const char *template_own_ip(const struct iface_vec *, bool v6, char **several);
 
-/* Returns true for an address that is in none of the special networks. */
-bool ip_is_public(const char *ip);
-
 /* Returns true if others can reach this host only at unique local addresses. */
 bool template_is_unique_local_only(const struct iface_vec *);
 

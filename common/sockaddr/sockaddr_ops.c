@@ -13,6 +13,7 @@
 #include "common/codec/regex.h"
 #include "common/base/util.h"
 #include "common/sockaddr/sockaddr_ops.h"
+#include "common/sockaddr/special.h"
 
 #define WHY_MAX	512
 
@@ -70,42 +71,6 @@ ip_text(const struct addr *a, char buf[INET6_ADDRSTRLEN])
 
 /* ---- what addresses are for ---- */
 
-/*
- * The registry of special addresses (RFC 6890), with the document that defines
- * each and whether it is forwarded between networks.
- */
-static const struct {
-	const char	*net;
-	bool		 forwardable;
-	unsigned	 rfc;
-} special[] = {
-	{ "0.0.0.0/8", false, 1122 },
-	{ "10.0.0.0/8", true, 1918 },
-	{ "100.64.0.0/10", true, 6598 },
-	{ "127.0.0.0/8", false, 1122 },
-	{ "169.254.0.0/16", false, 3927 },
-	{ "172.16.0.0/12", true, 1918 },
-	{ "192.0.0.0/24", false, 5736 },
-	{ "192.0.2.0/24", false, 5737 },
-	{ "192.88.99.0/24", true, 3068 },
-	{ "192.168.0.0/16", true, 1918 },
-	{ "198.18.0.0/15", true, 2544 },
-	{ "198.51.100.0/24", false, 5737 },
-	{ "203.0.113.0/24", false, 5737 },
-	{ "240.0.0.0/4", false, 1112 },
-	{ "::1/128", false, 4291 },
-	{ "::/128", false, 4291 },
-	{ "64:ff9b::/96", true, 6052 },
-	{ "::ffff:0:0/96", false, 4291 },
-	{ "100::/64", true, 6666 },
-	{ "2001:2::/48", true, 5180 },
-	{ "2001:db8::/32", false, 3849 },
-	{ "2001::/23", false, 2928 },
-	{ "2002::/16", true, 3056 },
-	{ "fc00::/7", true, 4193 },
-	{ "fe80::/10", false, 4291 },
-};
-
 /* The networks of other documents, and further ones of those above. */
 static const struct {
 	unsigned	 rfc;
@@ -133,8 +98,8 @@ is_known_rfc(unsigned long rfc)
 {
 	size_t	i;
 
-	for (i = 0; i < NELEM(special); i++)
-		if (special[i].rfc == rfc)
+	for (i = 0; special_nets[i].net != NULL; i++)
+		if (special_nets[i].rfc == rfc)
 			return true;
 	for (i = 0; i < NELEM(other_rfcs); i++)
 		if (other_rfcs[i].rfc == rfc)
@@ -147,9 +112,9 @@ is_of_rfc(const struct addr *a, unsigned long rfc)
 {
 	size_t	i;
 
-	for (i = 0; i < NELEM(special); i++)
-		if ((rfc == ANY_RFC || special[i].rfc == rfc) &&
-		    is_within(a, special[i].net))
+	for (i = 0; special_nets[i].net != NULL; i++)
+		if ((rfc == ANY_RFC || special_nets[i].rfc == rfc) &&
+		    is_within(a, special_nets[i].net))
 			return true;
 	for (i = 0; i < NELEM(other_rfcs); i++)
 		if (other_rfcs[i].rfc == rfc && is_within(a, other_rfcs[i].net))
@@ -157,22 +122,14 @@ is_of_rfc(const struct addr *a, unsigned long rfc)
 	return false;
 }
 
-bool
-ip_is_public(const char *ip)
-{
-	struct addr	a = { .v6 = strchr(ip, ':') != NULL };
-
-	return inet_pton(a.v6 ? AF_INET6 : AF_INET, ip, a.ip) == 1 &&
-	    !is_of_rfc(&a, ANY_RFC);
-}
-
 static bool
 is_forwardable(const struct addr *a)
 {
 	size_t	i;
 
-	for (i = 0; i < NELEM(special); i++)
-		if (!special[i].forwardable && is_within(a, special[i].net))
+	for (i = 0; special_nets[i].net != NULL; i++)
+		if (!special_nets[i].forwardable &&
+		    is_within(a, special_nets[i].net))
 			return false;
 	return true;
 }

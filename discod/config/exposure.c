@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "common/pki/secure_phase.h"
 #include "common/sockaddr/sockaddr.h"
-#include "discod/config/config.h"
+#include "common/sockaddr/special.h"
+#include "discod/config/config_int.h"
 
 /* A key that was removed from the configuration lives on in the keyring. */
 static bool
@@ -44,7 +46,7 @@ weakness(const struct config *c, const struct listen_addr *l)
 		return gossip_is_encrypted(c) ? NULL :
 		    "accepts gossip that is not encrypted";
 	if (l->kind == SOCK_RPC_TCP)
-		return c->rpc.tls.verify_incoming ? NULL :
+		return c->rpc.tls.verify_incoming || c->rpc.private_only ? NULL :
 		    "accepts RPC connections without a certificate";
 	if (!is_api(l) || denies ||
 	    (l->kind != SOCK_SIDECAR_TCP && c->http.allow_write_from.n > 0) ||
@@ -95,6 +97,29 @@ config_exposure(const struct config *c, const struct iface_vec *ifs,
 			strs_add(api, line);
 		free(line);
 	}
+}
+
+/* "discoctl secure" installs a key and ACLs before either protects anything. */
+static bool
+has_protection(const struct config *c)
+{
+	if (c->secured)
+		return order_step(c->order) == STEP_CLOSED;
+	return c->catalog.acl.enabled || gossip_is_encrypted(c);
+}
+
+void
+config_keep_private(struct config *c)
+{
+	const struct values	*v = c->values;
+
+	if (v_set(v, KEY_BIND_ADDR) || has_protection(c) ||
+	    ip_is_public(str_or(c->agent.advertise_addr, "")) ||
+	    ip_is_public(str_or(c->agent.advertise_addr_wan, "")))
+		return;
+	c->rpc.private_only = true;
+	c->gossip.lan.private_only = !v_set(v, KEY_SERF_LAN);
+	c->gossip.wan.private_only = !v_set(v, KEY_SERF_WAN);
 }
 
 void
