@@ -464,6 +464,7 @@ start_here(struct link_call *c, const struct method *m,
 		.admin = head->flags & CALL_ADMIN && str_empty(head->token),
 		.by = head->by,
 		.other_host = (head->flags & CALL_OTHER_HOST) != 0,
+		.vetted = (head->flags & CALL_VETTED) != 0,
 		.received_ms = head->received_ms, .abandoned = head->abandoned
 	};
 

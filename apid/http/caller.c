@@ -46,6 +46,7 @@ asker_copy(struct asker *to, const struct asker *from)
 	to->token = xstrdup(from->token);
 	to->admin = from->admin;
 	to->other_host = from->other_host;
+	to->vetted = from->vetted;
 	to->user = xstrdup(from->user);
 	to->received_ms = from->received_ms;
 	to->abandoned = from->abandoned;
@@ -60,13 +61,14 @@ asker_clear(struct asker *a)
 	free(a->token);
 	free(a->user);
 	a->token = a->user = NULL;
-	a->admin = a->other_host = false;
+	a->admin = a->other_host = a->vetted = false;
 }
 
 bool
 asker_same(const struct asker *a, const struct asker *b)
 {
 	return a->admin == b->admin && a->other_host == b->other_host &&
+	    a->vetted == b->vetted &&
 	    strcmp(str_or(a->token, ""), str_or(b->token, "")) == 0;
 }
 

@@ -14,6 +14,7 @@ struct asker {
 	char	*token;		/* NULL: came without one, or with "" */
 	bool	 admin;		/* root on this node, who needs none */
 	bool	 other_host;	/* not near; set only for R_SHARED */
+	bool	 vetted;	/* That host is; see CALL_VETTED. */
 	char	*user;		/* who writes by the Unix socket, for the
 				   history: "user 1000"; or NULL */
 	char	 address[ASKER_NAME_MAX];	/* the owner name for limits */

@@ -285,6 +285,24 @@ client_shows_errors(const struct request *r)
 	return field(r, "X-Disco-Explain") != NULL;
 }
 
+/* See CALL_VETTED.  server.c has refused a client without a good certificate. */
+static bool
+is_vetted(const struct request *r)
+{
+	const struct conn	*c = conn_of(r->conn);
+	struct sockaddr_storage	 from, to;
+	socklen_t		 len = sizeof(to);
+
+	if (r->listener->kind == SOCK_HTTPS_TCP &&
+	    r->apid->http.tls.verify_incoming)
+		return true;
+	if (c == NULL || !client_addr(r, &from))
+		return false;
+	return nets_have_addr(&r->apid->may_write, &from) ||
+	    (getsockname(c->fd, (struct sockaddr *)&to, &len) == 0 &&
+	    addr_equal_ip(&from, &to));
+}
+
 void
 client_identify(struct request *r)
 {
@@ -297,6 +315,8 @@ client_identify(struct request *r)
 	    client_is_admin(r);
 	r->asker.other_host = (r->route->flags & R_SHARED) != 0 &&
 	    !client_is_near(r);
+	r->asker.vetted = r->asker.other_host && r->method != M_GET &&
+	    is_vetted(r);
 	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||
 	    client_shows_errors(r) ||
 	    consul_version_has(r->apid->agent.version, CONSUL_DENIAL_DETAIL);

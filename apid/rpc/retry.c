@@ -208,6 +208,7 @@ send_call(struct retry_call *c)
 		head.token = m->asker.token;
 		head.flags |= m->asker.admin ? CALL_ADMIN : 0;
 		head.flags |= m->asker.other_host ? CALL_OTHER_HOST : 0;
+		head.flags |= m->asker.vetted ? CALL_VETTED : 0;
 		head.address = m->asker.other_host ? m->asker.address : NULL;
 		head.by = m->asker.user;
 		head.received_ms = m->asker.received_ms;

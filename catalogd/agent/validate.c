@@ -35,12 +35,21 @@ on_fault(const struct def_fault *f, void *arg)
 	if ((!f->refused && f->rule != DEF_LIMITS) || v->refused)
 		return;
 	v->refused = true;
-	(void)def_fault_error(v->err, f);
+	if (f->rule == DEF_SCRIPTS && v->agent->cat.script_checks_http)
+		(void)def_error(v->err, CALL_FAILED, "Scripts are disabled on "
+		    "this agent from remote calls; another host needs ACLs "
+		    "that deny by default, a client certificate that HTTPS "
+		    "verifies, or its network in "
+		    "http_config.allow_write_http_from");
+	else
+		(void)def_fault_error(v->err, f);
 }
 
 static bool
 scripts_allowed(const struct agent *a, enum def_place place)
 {
+	if (place == DEF_API && a->bars_scripts)
+		return false;
 	return a->cat.script_checks_http ||
 	    (place == DEF_FILE && a->cat.script_checks_files);
 }

@@ -55,10 +55,13 @@ enum call_target {
  * NOT_SERVER: rpcd has the call from a peer that is not a server.
  * TLS: the host of a CALL_ADDRESS is expected to serve TLS.
  * OTHER_HOST: apid's client uses neither loopback nor the Unix socket.
+ * VETTED: such a client has a verified certificate, is in
+ * allow_write_http_from, or has connected from the address that it called.
  */
 enum {
 	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
-	CALL_NOT_SERVER = 32, CALL_TLS = 64, CALL_OTHER_HOST = 128
+	CALL_NOT_SERVER = 32, CALL_TLS = 64, CALL_OTHER_HOST = 128,
+	CALL_VETTED = 256
 };
 
 /*

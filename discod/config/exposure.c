@@ -122,21 +122,16 @@ config_keep_private(struct config *c)
 	c->gossip.wan.private_only = !v_set(v, KEY_SERF_WAN);
 }
 
-void
-config_script_exposure(const struct config *c, bool local, struct strs *lines)
+bool
+config_scripts_are_open(const struct config *c)
 {
 	const struct listen_addr	*l;
-	char				*line;
 
 	if (!c->catalog.script_checks_http)
-		return;
-	for (l = c->listen.item; l < c->listen.item + c->listen.n; l++) {
-		if ((l->kind != SOCK_HTTP_TCP && l->kind != SOCK_HTTPS_TCP) ||
-		    weakness(c, l) == NULL || (!local && is_loopback(l->ip)))
-			continue;
-		xasprintf(&line, "Port %u of %s %s", l->port, l->ip,
-		    weakness(c, l));
-		strs_add(lines, line);
-		free(line);
-	}
+		return false;
+	for (l = c->listen.item; l < c->listen.item + c->listen.n; l++)
+		if ((l->kind == SOCK_HTTP_TCP || l->kind == SOCK_HTTPS_TCP) &&
+		    weakness(c, l) != NULL)
+			return true;
+	return false;
 }

@@ -90,6 +90,7 @@ struct agent_caller {
 	uint64_t		 received_ms;	/* see write_order.h; or 0 */
 	bool			 abandoned;	/* It has hung up. */
 	bool			 other_host;	/* see CALL_OTHER_HOST */
+	bool			 vetted;	/* see CALL_VETTED */
 	char			 address[INET6_ADDRSTRLEN];	/* of that host */
 	/* shared_call.c sets this to the servers' rows when it passes a call on. */
 	const struct shared_response *shared;

@@ -194,7 +194,7 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	    .secret = c->secret, .admin = r->caller->admin,
 	    .received_ms = r->caller->received_ms,
 	    .abandoned = r->caller->abandoned,
-	    .other_host = r->caller->other_host };
+	    .other_host = r->caller->other_host, .vetted = r->caller->vetted };
 	memcpy(c->caller.address, r->caller->address, sizeof(c->caller.address));
 	c->request = *r;
 	c->request.caller = &c->caller;

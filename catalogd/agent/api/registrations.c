@@ -22,6 +22,7 @@
 #include "catalogd/ports/ports.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
@@ -619,6 +620,21 @@ report_repeated(const struct api_request *r)
 		r->api->ops.repeated(r->api->ops.arg);
 }
 
+/* Returns true if the caller could be any host that reaches the API. */
+static bool
+is_any_host(const struct api_request *r)
+{
+	const struct conf_catalog	*cat = &r->api->agent->cat;
+	struct sockaddr_storage		 ss;
+	char				 ip[ADDR_TEXT_MAX];
+
+	if (!r->caller->other_host || r->caller->vetted ||
+	    (cat->acl.enabled && !cat->acl.default_allow))
+		return false;
+	return addr_parse(r->caller->address, 0, &ss) == -1 ||
+	    !strs_has(&cat->host_addresses, addr_ip(&ss, ip, sizeof(ip)));
+}
+
 static int
 register_service(struct api_request *r)
 {
@@ -629,7 +645,9 @@ register_service(struct api_request *r)
 	known = agent_service_find(r->api->agent,
 	    str_or(q->service.id, q->service.name)) != NULL;
 	keep_token(r, &q->service.token);
+	r->api->agent->bars_scripts = is_any_host(r);
 	rc = agent_register_service(r->api->agent, q, r->acl, r->now, &r->err);
+	r->api->agent->bars_scripts = false;
 	own_by_service(r, str_or(q->service.id, q->service.name));
 	if (rc == 0)
 		shared_copy_registered(r, str_or(q->service.id, q->service.name));
@@ -648,7 +666,9 @@ register_check(struct api_request *r)
 
 	keep_token(r, &q->token);
 	own_by_service(r, q->service_id);
+	r->api->agent->bars_scripts = is_any_host(r);
 	rc = agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
+	r->api->agent->bars_scripts = false;
 	if (rc == 0 && known)
 		report_repeated(r);
 	return rc;
