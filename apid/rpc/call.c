@@ -28,7 +28,8 @@
 enum failures {
 	PASS_NONE,
 	PASS_OUTAGES,		/* all but denials */
-	PASS_UNAVAILABLE	/* a missing permission or method */
+	PASS_UNAVAILABLE,	/* a missing permission or method */
+	PASS_OPEN_KEYRING	/* ERR_KEYRING_OPEN */
 };
 
 /* One call to another daemon, which a request waits for. */
@@ -46,6 +47,8 @@ is_passed(enum failures failures, const char *error)
 	if (failures == PASS_UNAVAILABLE)
 		return err_is_permission_denied(error) ||
 		    err_is_unknown_method(error);
+	if (failures == PASS_OPEN_KEYRING)
+		return err_is_keyring_open(error);
 	return failures == PASS_OUTAGES && !err_is_denial(error);
 }
 
@@ -202,6 +205,14 @@ probe_catalogd(struct request *r, const char *method, struct schema *schema,
 {
 	ask(r, PROC_CATALOGD, method, schema, obj, query_timeout_ms(r), fn,
 	    PASS_UNAVAILABLE);
+}
+
+void
+probe_keyring(struct request *r, const struct keyring_request *q,
+    answered_fn *fn)
+{
+	ask(r, PROC_CATALOGD, "Internal.KeyringOperation",
+	    &keyring_request_schema, q, CALL_TIMEOUT_MS, fn, PASS_OPEN_KEYRING);
 }
 
 void

@@ -50,6 +50,13 @@ void try_gossipd(struct request *, const char *method, struct schema *,
  */
 void probe_catalogd(struct request *, const char *method, struct schema *,
     const void *obj, answered_fn *);
+/*
+ * Calls Internal.KeyringOperation.  The callback gets a NULL body if the server
+ * leaves the request to this client, because it does not deny by default.
+ */
+struct keyring_request;
+void probe_keyring(struct request *, const struct keyring_request *,
+    answered_fn *);
 
 /* Parses the query options and starts a read that has no other argument. */
 void ask_dc(struct request *, const char *method, answered_fn *);

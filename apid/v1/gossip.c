@@ -339,6 +339,19 @@ local_only(struct request *r, bool *out)
 	return 0;
 }
 
+/* A client lists its pool's keys itself only if the servers do not protect them. */
+static void
+keyring_probed(struct request *r, const uint8_t *body, size_t len)
+{
+	struct gossip_keyring	 q = { 0 };
+
+	if (body != NULL)
+		keyring_done(r, body, len);
+	else if (relay_factor(r, &q.relay_factor) == 0)
+		ask_gossipd(r, "Gossip.ListKeys", &gossip_keyring_schema, &q,
+		    keyring_listed);
+}
+
 void
 ep_operator_keyring(struct request *r)
 {
@@ -359,21 +372,19 @@ ep_operator_keyring(struct request *r)
 		schema_clear(&keyring_args_schema, &args);
 		return;
 	}
+	for (i = 0; keyring[i].method != r->method; i++)
+		;
+	str_set(&q.operation, keyring[i].operation);
+	str_set(&q.key, args.key);
+	str_set(&q.token, token_of(r));
+	str_set(&q.by, r->asker.user);
 	/* Servers accept these requests from a client only if ACLs deny. */
 	if (a->agent.server || a->agent.follower ||
-	    (on_client && a->http.acl && !a->http.acl_default_allow)) {
-		for (i = 0; keyring[i].method != r->method; i++)
-			;
-		str_set(&q.operation, keyring[i].operation);
-		str_set(&q.key, args.key);
-		str_set(&q.token, token_of(r));
-		str_set(&q.by, r->asker.user);
+	    (on_client && a->http.acl && !a->http.acl_default_allow))
 		ask_catalogd(r, "Internal.KeyringOperation",
 		    &keyring_request_schema, &q, keyring_done);
-	} else if (on_client && r->method == M_GET)
-		ask_gossipd(r, "Gossip.ListKeys", &gossip_keyring_schema,
-		    &(struct gossip_keyring){ .relay_factor = q.relay_factor },
-		    keyring_listed);
+	else if (on_client && r->method == M_GET)
+		probe_keyring(r, &q, keyring_probed);
 	else
 		reply_text(r, 500,
 		    "keyring operations must run against a server node");

@@ -110,6 +110,12 @@ err_is_acl_disabled_there(const char *error)
 }
 
 bool
+err_is_keyring_open(const char *error)
+{
+	return caused_by(error, ERR_KEYRING_OPEN);
+}
+
+bool
 err_is_acl_bootstrapped(const char *error)
 {
 	/* The HTTP API reports it as a denial. */

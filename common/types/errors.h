@@ -24,6 +24,10 @@
 #define ERR_ACL_NOT_FOUND	"ACL not found"
 #define ERR_ACL_DISABLED	"ACL support disabled"
 #define ERR_ACL_BOOTSTRAPPED	"ACL bootstrap no longer allowed"
+/* Followed by advice.  The server's default policy is allow, or it has no ACLs. */
+#define ERR_KEYRING_OPEN \
+	"disco's servers accept keyring requests from a client only if the " \
+	"default ACL policy is deny"
 
 bool err_is_permission_denied(const char *);
 bool err_is_acl_not_found(const char *);
@@ -31,6 +35,7 @@ bool err_is_acl_disabled(const char *);
 /* True only if the server that was called, and no other, has ACLs disabled. */
 bool err_is_acl_disabled_there(const char *);
 bool err_is_acl_bootstrapped(const char *);
+bool err_is_keyring_open(const char *);
 /*
  * Either the token lacks a permission or the servers do not know it.  A server
  * made this decision, so a denial is not an outage.

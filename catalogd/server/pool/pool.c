@@ -6,6 +6,7 @@
 
 #include "catalogd/server/pool/pool_int.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 
 #define SERVERS_MS	10000
 
@@ -241,6 +242,18 @@ refuses_client(const struct gossip_call *c)
 	    !rights_enabled(g->rights) || g->conf->acl.default_allow);
 }
 
+/*
+ * After ERR_KEYRING_OPEN, the client lists the keys itself.  A server without a
+ * leader must not cause that, because it may be refused for its lack of ACLs.
+ */
+static const char *
+refusal_of_client(const struct gossip *g)
+{
+	if (g->remote.leader != NULL && g->remote.leader(g->remote.arg) == NULL)
+		return ERR_NO_LEADER;
+	return ERR_KEYRING_OPEN "; run the command on a server";
+}
+
 static void
 on_soon(void *arg)
 {
@@ -249,9 +262,7 @@ on_soon(void *arg)
 	if (c->error == NULL && !judged(c))
 		return;
 	if (c->error == NULL && refuses_client(c))
-		c->error = xstrdup("disco's servers accept keyring requests "
-		    "from a client only if the default ACL policy is deny; "
-		    "run the command on a server");
+		c->error = xstrdup(refusal_of_client(c->g));
 	gossip_run(c);
 }
 
