@@ -163,7 +163,7 @@ configure(SSL_CTX *ctx, const struct conf_tls *c, bool server, bool verify)
 	set_modes(ctx);
 	if (SSL_CTX_set_min_proto_version(ctx,
 	    min_version(c->min_version)) != 1 ||
-	    SSL_CTX_set1_groups_list(ctx, GROUPS) != 1)
+	    SSL_CTX_set1_groups_list(ctx, str_or(c->curves, GROUPS)) != 1)
 		return "cannot set the versions and key exchange groups";
 	if (!set_ciphers(ctx, c->ciphers))
 		return "cannot use tls_cipher_suites";

@@ -216,6 +216,50 @@ conn_await_request(struct conn *c)
 		conn_watch_start(c);
 }
 
+static void
+on_phase_timeout(void *arg)
+{
+	const struct conn	*c = arg;
+
+	(void)shutdown(c->fd, SHUT_RDWR);
+}
+
+/* Returns the timeout of a phase in nanoseconds.  It is positive if it is set. */
+static int64_t
+phase_timeout(const struct conf_http *h, enum conn_phase phase)
+{
+	if (phase == PHASE_HEAD && h->header_timeout > 0 &&
+	    (h->read_timeout <= 0 || h->header_timeout < h->read_timeout))
+		return h->header_timeout;
+	if (phase == PHASE_HEAD || phase == PHASE_BODY)
+		return h->read_timeout;
+	return phase == PHASE_IDLE ? h->idle_timeout :
+	    phase == PHASE_RESPONSE ? h->write_timeout : 0;
+}
+
+/* A handler has no timeout, so that a blocking query lasts as long as it asks. */
+void
+conn_enter(struct conn *c, enum conn_phase phase)
+{
+	uint64_t	now, end;
+	int64_t		ns;
+
+	if (c == NULL || c->listener->kind == SOCK_WATCHES)
+		return;
+	now = ev_now(c->apid->ev);
+	if ((c->phase = phase) == PHASE_HEAD)
+		c->head_ms = now;
+	if (c->timeout != NULL)
+		ev_timer_stop(c->timeout);
+	if ((ns = phase_timeout(&c->apid->http, phase)) <= 0)
+		return;
+	if (c->timeout == NULL)
+		c->timeout = ev_timer_new(c->apid->ev, on_phase_timeout, c);
+	end = (phase == PHASE_BODY ? c->head_ms : now) +
+	    (uint64_t)(ns / NS_PER_MS);
+	ev_timer_set(c->timeout, end > now ? end - now : 0);
+}
+
 /* ---- who has too many ---- */
 
 size_t
@@ -379,6 +423,7 @@ void
 conn_request_ended(struct conn *c)
 {
 	c->r = NULL;
+	conn_enter(c, PHASE_IDLE);
 	conn_await_request(c);
 }
 
@@ -535,6 +580,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 			c->handshake = https_handshake_new(c->apid->ev,
 			    c->apid->server->handshakes, conn, &handshake_ops,
 			    c);
+		conn_enter(c, PHASE_HEAD);
 		conn_await_request(c);
 		info = MHD_get_connection_info(conn,
 		    MHD_CONNECTION_INFO_CLIENT_ADDRESS);
@@ -544,6 +590,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 		conn_request_came(c);
 		candidate_end(c);
 		ev_timer_free(c->excess);
+		ev_timer_free(c->timeout);
 		limit_release(&c->origin);
 		if (c->peer != NULL)
 			uncount(c);

@@ -17,6 +17,11 @@
 #include "apid/http/server.h"
 #include "common/net/conn_limit.h"
 
+/* The parts of a request's life, for the timeouts of http_config. */
+enum conn_phase {
+	PHASE_IDLE, PHASE_HEAD, PHASE_BODY, PHASE_HANDLER, PHASE_RESPONSE
+};
+
 struct conn {
 	struct apid		*apid;
 	int			 fd;
@@ -37,6 +42,10 @@ struct conn {
 	bool			 waiting;	/* for a complete request */
 	uint64_t		 since_ms;
 	TAILQ_ENTRY(conn)	 entry;
+
+	enum conn_phase		 phase;
+	uint64_t		 head_ms;	/* the start of the request */
+	struct ev_timer		*timeout;	/* of the phase, or NULL */
 
 	struct ev_timer		*excess;	/* set if over the limit */
 	bool			 candidate;	/* ... and not admitted */
@@ -83,6 +92,8 @@ struct conn *conn_of(struct MHD_Connection *);
 /* Starts and stops the time limit for receiving a complete request. */
 void conn_await_request(struct conn *);
 void conn_request_came(struct conn *);
+/* Starts the configured timeout of a phase.  The connection may be NULL. */
+void conn_enter(struct conn *, enum conn_phase);
 /*
  * Returns true if the request has waited in the kernel, as during a pause, and
  * the client has closed the connection meanwhile.  It may have written again.

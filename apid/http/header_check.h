@@ -6,12 +6,13 @@
 
 #include <microhttpd.h>
 
+#include "common/types/conf.h"
+
 /*
  * The library has one buffer for each connection.  It holds the head of the
  * request until the response has been sent, and the head of the response must
  * fit into the rest.  Otherwise the library closes the connection in silence.
  */
-#define REQUEST_HEAD_MAX	16384	/* by head_size() */
 #define HEAD_MEMORY		(REQUEST_HEAD_MAX + 2000)
 
 enum head_uri { URI_GOOD, URI_CUT, URI_BAD };

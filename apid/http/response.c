@@ -27,6 +27,7 @@
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
 #define SMALL_SHARE	16	/* a token with 1/16 of them need not wait */
 #define FIELDS_ROOM	1024	/* of HEAD_MEMORY, for a handler's fields */
+#define HEADER_SLACK	4096	/* that Consul adds to max_header_bytes */
 #define LONG_HEAD	"The URL and headers are too long; see apid(8)"
 
 /* The last short answer to a write. */
@@ -439,11 +440,14 @@ bool
 response_has_room(struct request *r)
 {
 	const struct conn	*c = conn_of(r->conn);
+	uint64_t		 max = r->apid->http.max_header_bytes;
 
 	if (c == NULL)
 		return true;
 	r->head_bytes = strlen(r->method_text) + 1 +
 	    head_size(r->conn, c->uri, c->uri_len);
+	if (max > 0 && r->head_bytes > max + HEADER_SLACK)
+		return false;
 	return r->head_bytes + ((r->method & M_WRITES) == 0 ? 0 :
 	    configured_size(r->apid)) <= REQUEST_HEAD_MAX;
 }
@@ -499,6 +503,7 @@ response_queue(struct request *r)
 	enum MHD_Result		 rc;
 
 	r->queued = true;
+	conn_enter(conn_of(r->conn), PHASE_RESPONSE);
 	if (is_too_long(r))
 		return response_refuse_long_head(r);
 	if (r->method != M_GET && r->response == NULL && r->give == NULL &&

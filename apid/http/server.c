@@ -45,7 +45,6 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
-#define IDLE_TIMEOUT_S	120	/* of a connection between requests */
 #define PENDING_MS	1	/* between two looks for a pending answer */
 #define RUNS_PER_TURN	8	/* so that clients do not hold up answers */
 #define BODIES_MAX	(128u << 20)	/* bytes of all requests' bodies */
@@ -349,6 +348,8 @@ on_uri(void *arg, const char *uri, struct MHD_Connection *conn)
 	(void)arg;
 	if (c == NULL)
 		return &bad_uri;
+	if (c->phase == PHASE_IDLE)
+		conn_enter(c, PHASE_HEAD);
 	c->uri = uri;
 	c->uri_len = len;
 	hide_query(c, uri);
@@ -531,6 +532,7 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 		if (refuse_uncertified(l, conn))
 			return MHD_NO;
 		*con_cls = r = request_new(l, conn, url, method);
+		conn_enter(c, PHASE_BODY);
 		if (!response_has_room(r))
 			return response_refuse_long_head(r);
 		/* With ACLs, begin() decides by the token. */
@@ -557,6 +559,7 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 		return MHD_YES;
 	if (r->dropped > 0 && !r->answered)
 		body_limit_reply(r, r->dropped);
+	conn_enter(c, PHASE_HANDLER);
 	if (r->answered) {
 		forget_body(r);		/* the client may never read */
 		return response_queue(r);
@@ -715,7 +718,7 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 	    MHD_OPTION_URI_LOG_CALLBACK, on_uri, NULL,
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
 	    MHD_OPTION_NOTIFY_CONNECTION, conn_notify, l,
-	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_TIMEOUT_S,
+	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)HTTP_IDLE_MAX_S,
 	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)a->server->conns_max,
 	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEAD_MEMORY,
 	    MHD_OPTION_ARRAY, tls,

@@ -79,6 +79,22 @@ allow(struct wbuf *w, const char *rfc, size_t len, bool *modern)
 	return true;
 }
 
+/* GnuTLS calls P-256 SECP256R1, and so on. */
+static void
+allow_curves(struct wbuf *w, const char *p)
+{
+	size_t	n;
+
+	wb_str(w, ":-GROUP-ALL");
+	for (; *p != '\0'; p += n + (p[n] == ':')) {
+		n = strcspn(p, ":");
+		if (strncmp(p, "P-", 2) == 0)
+			wb_printf(w, ":+GROUP-SECP%.*sR1", (int)n - 2, p + 2);
+		else
+			wb_printf(w, ":+GROUP-%.*s", (int)n, p);
+	}
+}
+
 char *
 https_priorities(const struct conf_tls *t)
 {
@@ -100,6 +116,8 @@ https_priorities(const struct conf_tls *t)
 	/* Else it would be agreed on, and then there is no suite for it. */
 	if (!modern)
 		wb_str(&w, ":-VERS-TLS1.3");
+	if (!str_empty(t->curves))
+		allow_curves(&w, t->curves);
 	if (t->prefer_server)
 		wb_str(&w, ":%SERVER_PRECEDENCE");
 	return wb_detach_str(&w);

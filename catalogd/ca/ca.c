@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <openssl/rsa.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -94,6 +95,20 @@ key_text(EVP_PKEY *key)
 	(void)PEM_write_bio_PrivateKey_traditional(b, key, NULL, NULL, 0, NULL,
 	    NULL);
 	return crt_text(b);
+}
+
+char *
+ca_key_new(const char *type, int bits)
+{
+	EVP_PKEY	*key;
+	char		 curve[16], *text;
+
+	(void)snprintf(curve, sizeof(curve), "P-%d", bits);
+	key = strcmp(type, "rsa") == 0 ? EVP_RSA_gen((unsigned)bits) :
+	    EVP_EC_gen(curve);
+	text = key == NULL ? NULL : key_text(key);
+	EVP_PKEY_free(key);
+	return text;
 }
 
 char *

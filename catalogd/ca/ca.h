@@ -39,6 +39,8 @@ int ca_make(const char *cluster, uint64_t serial, int64_t now_s,
 /* The same for a root that expires at end_s. */
 int ca_make_until(const char *cluster, uint64_t serial, int64_t now_s,
     int64_t end_s, const char *key, struct ca *, char *err, size_t errlen);
+/* Returns a new "ec" or "rsa" key as PEM for crt_key_free(), or NULL. */
+char *ca_key_new(const char *type, int bits);
 /* The certificate as it is, with its key: do they belong together? */
 int ca_check(const struct ca *, char *err, size_t errlen);
 /*

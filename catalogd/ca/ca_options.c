@@ -258,6 +258,14 @@ state_id(const struct ca_options *c, bool primary, char id[CA_KEY_ID_MAX])
 	ca_put_hex(id, CA_KEY_ID_MAX, hash, sizeof(hash));
 }
 
+/* An RSA key of 4096 bits would stop the leader's loop for seconds. */
+bool
+ca_options_can_generate(const struct ca_options *c)
+{
+	return str_equal(c->key_type, "rsa") ? c->key_bits == 2048 :
+	    c->key_bits == 256 || c->key_bits == 384 || c->key_bits == 521;
+}
+
 void
 ca_options_id(const struct ca_options *c, char id[CA_KEY_ID_MAX])
 {

@@ -35,6 +35,8 @@ int ca_options_read(const struct bytes *, struct ca_options *, char *err,
 int ca_options_read_vault(const struct bytes *, struct ca_options *, char *err,
     size_t errlen);
 void ca_options_clear(struct ca_options *);
+/* Returns true if the built-in CA generates keys of this type and size. */
+bool ca_options_can_generate(const struct ca_options *);
 /* By which Consul finds the key of this configuration again. */
 void ca_options_id(const struct ca_options *, char id[CA_KEY_ID_MAX]);
 /* The same for the key of a secondary datacenter's intermediate certificate. */

@@ -11,9 +11,6 @@
 
 #define ENTERPRISE	"it is a Consul Enterprise feature"
 #define NO_PROXIES	"disco has no service mesh proxies"
-#define TIMEOUTS	"disco closes a connection that is idle for 120 seconds, " \
-			"and has no other HTTP timeout"
-#define CURVES		"the TLS libraries choose the key exchange"
 
 const struct key_name config_names[] = {
 #define OLD(path, key)		{ path, NAME_OLD, KEY_##key, KEY_MAX, NULL }
@@ -118,12 +115,6 @@ const struct key_name config_names[] = {
 	WARN("dns_config.prefer_namespace", ENTERPRISE),
 	WARN("feature_gates", "disco has none of Consul's experiments"),
 	WARN("global_registry", ENTERPRISE),
-	WARN("http_config.idle_timeout", TIMEOUTS),
-	WARN("http_config.max_header_bytes",
-	    "the headers of a request can have 16 KiB"),
-	WARN("http_config.read_header_timeout", TIMEOUTS),
-	WARN("http_config.read_timeout", TIMEOUTS),
-	WARN("http_config.write_timeout", TIMEOUTS),
 	WARN("limits.http_max_request_body_size",
 	    "see limits.kv_max_value_size and limits.txn_max_req_len"),
 	WARN("partition", ENTERPRISE),
@@ -131,9 +122,6 @@ const struct key_name config_names[] = {
 	    "datacenters with retry_join_wan"),
 	WARN("snapshot_agent",
 	    "set snapshot_interval to make servers save snapshots"),
-	WARN("tls.defaults.tls_ecdh_curves", CURVES),
-	WARN("tls.https.tls_ecdh_curves", CURVES),
-	WARN("tls.internal_rpc.tls_ecdh_curves", CURVES),
 	{ NULL, NAME_NOTHING, KEY_MAX, KEY_MAX, NULL }
 };
 

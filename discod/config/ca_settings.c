@@ -25,6 +25,8 @@
 #define PREFIX	"connect.ca_config."
 #define HOUR_NS	(3600 * NS_PER_S)
 #define INTERMEDIATE_TTL "8760h"
+#define DEFAULT_BITS 256
+#define RSA_BITS 2048
 
 static const char *const vault_names[] = {
 	"Address", "AuthMethod", "CAFile", "CAPath", "CertFile",
@@ -124,6 +126,47 @@ put_vault(struct members *m, const struct strmap *settings)
 	}
 }
 
+/* Returns true if the setting has a value other than this one. */
+static bool
+differs(const struct values *v, const char *name, const char *usual)
+{
+	const char	*text = strmap_get(&v->vault, name), *given;
+	struct json	*list;
+	char		 err[128];
+	int64_t		 a, b;
+	bool		 same;
+
+	if (text == NULL ||
+	    (list = json_parse(text, strlen(text), err, sizeof(err))) == NULL)
+		return false;
+	given = list->child != NULL ? list->child->str : NULL;
+	same = str_empty(given) || strcmp(given, usual) == 0 ||
+	    (dur_parse(given, &a) == 0 && dur_parse(usual, &b) == 0 && a == b);
+	json_free(list);
+	return !same;
+}
+
+/* Returns the bits of the built-in CA's key, or 0 if it cannot generate that. */
+static unsigned
+key_bits(const struct values *v)
+{
+	if (differs(v, "PrivateKeyType", "ec"))
+		return differs(v, "PrivateKeyType", "rsa") ||
+		    differs(v, "PrivateKeyBits", "2048") ? 0 : RSA_BITS;
+	return !differs(v, "PrivateKeyBits", "256") ? DEFAULT_BITS :
+	    !differs(v, "PrivateKeyBits", "384") ? 384 :
+	    !differs(v, "PrivateKeyBits", "521") ? 521 : 0;
+}
+
+static void
+put_key_type(struct members *m, unsigned bits)
+{
+	if (bits == 0 || bits == DEFAULT_BITS)
+		return;
+	mp_uint(put_name(m, "PrivateKeyBits"), bits);
+	mp_str(put_name(m, "PrivateKeyType"), bits == RSA_BITS ? "rsa" : "ec");
+}
+
 /* Returns the map, which the caller frees. */
 static struct bytes
 build_map(const struct values *v, bool vault)
@@ -141,6 +184,8 @@ build_map(const struct values *v, bool vault)
 		put_vault(&m, &v->vault);
 	if (!vault && v_str(v, KEY_CA_KEY) != NULL)
 		mp_str(put_name(&m, "PrivateKey"), v_str(v, KEY_CA_KEY));
+	else if (!vault)
+		put_key_type(&m, key_bits(v));
 	if (!vault && v_str(v, KEY_CA_CERT) != NULL)
 		mp_str(put_name(&m, "RootCert"), v_str(v, KEY_CA_CERT));
 	if (v_set(v, KEY_CA_RATE))
@@ -259,39 +304,21 @@ check_vault(const struct values *v, bool selected, const char *cwd,
 
 /* ---- the built-in provider ---- */
 
-/* Returns true if the setting has a value other than this one. */
-static bool
-differs(const struct values *v, const char *name, const char *usual)
-{
-	const char	*text = strmap_get(&v->vault, name), *given;
-	struct json	*list;
-	char		 err[128];
-	int64_t		 a, b;
-	bool		 same;
-
-	if (text == NULL ||
-	    (list = json_parse(text, strlen(text), err, sizeof(err))) == NULL)
-		return false;
-	given = list->child != NULL ? list->child->str : NULL;
-	same = str_empty(given) || strcmp(given, usual) == 0 ||
-	    (dur_parse(given, &a) == 0 && dur_parse(usual, &b) == 0 && a == b);
-	json_free(list);
-	return !same;
-}
-
-#define ONLY_P256	" has no effect, because the built-in CA generates " \
-			"only P-256 keys; supply any other key as private_key"
-
-/* Only Vault takes these settings from a file. */
+/* Warns of the settings that the built-in CA does not apply. */
 static void
-check_builtin(const struct values *v, struct strs *warnings)
+check_builtin(const struct values *v, bool secured, struct strs *warnings)
 {
 	bool	 generates = v_str(v, KEY_CA_KEY) == NULL;
 
-	if (generates && differs(v, "PrivateKeyType", "ec"))
-		warning(warnings, NULL, PREFIX "private_key_type" ONLY_P256);
-	if (generates && differs(v, "PrivateKeyBits", "256"))
-		warning(warnings, NULL, PREFIX "private_key_bits" ONLY_P256);
+	if (generates && key_bits(v) == 0)
+		warning(warnings, NULL, PREFIX "private_key_type and "
+		    "private_key_bits have no effect, because the built-in CA "
+		    "generates only P-256, P-384, P-521 and RSA-2048 keys; "
+		    "supply any other key as private_key");
+	else if (generates && secured && key_bits(v) != DEFAULT_BITS)
+		warning(warnings, NULL, PREFIX "private_key_type and "
+		    "private_key_bits do not apply to the first root of a "
+		    "secure cluster; replace it with \"discoctl tls rotate\"");
 	if (differs(v, "IntermediateCertTTL", INTERMEDIATE_TTL))
 		warning(warnings, NULL, PREFIX "intermediate_cert_ttl has no "
 		    "effect on the built-in CA; set IntermediateCertTTL with "
@@ -321,5 +348,5 @@ ca_settings_build(const struct values *v, const struct config_env *env,
 		strmap_copy(&ca->files, &env->running->catalog.ca.files);
 	check_vault(v, vault, env->cwd, c);
 	if (!vault)
-		check_builtin(v, &c->warnings);
+		check_builtin(v, c->secured, &c->warnings);
 }

@@ -4,8 +4,38 @@
 #include "catalogd/server/ca/provider.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/pki/x509.h"
 
 #define ERROR_OF(c)	(c)->task->error, sizeof((c)->task->error)
+
+/* Generates a key.  Consul's data can name a kind that disco does not make. */
+static char *
+new_key(const struct ca_options *o)
+{
+	return !ca_options_can_generate(o) ? ca_key_new("ec", 256) :
+	    ca_key_new(str_or(o->key_type, "ec"), (int)o->key_bits);
+}
+
+static bool
+generate_root(const struct ca_context *c, const struct ca_terms *t,
+    struct ca *ca)
+{
+	const struct ca_options	*o = c->options;
+	char			*key;
+	int			 rc;
+
+	if (o->root_ns > 0 && o->root_ns < o->intermediate_ns)
+		return ca_task_fail(c->task, "RootCertTTL must be at least "
+		    "IntermediateCertTTL");
+	if ((key = o->key != NULL ? xstrdup(o->key) : new_key(o)) == NULL)
+		return ca_task_fail(c->task, "cannot generate a private key");
+	rc = o->root_ns <= 0 ?
+	    ca_make(t->cluster, t->serial, t->now_s, key, ca, ERROR_OF(c)) :
+	    ca_make_until(t->cluster, t->serial, t->now_s,
+	    t->now_s + o->root_ns / NS_PER_S, key, ca, ERROR_OF(c));
+	crt_key_free(key);
+	return rc == 0;
+}
 
 /* Takes the root from the options, or generates one. */
 static bool
@@ -13,16 +43,8 @@ make_root(const struct ca_context *c, const struct ca_terms *t, struct ca *ca)
 {
 	const struct ca_options	*o = c->options;
 
-	if (o->cert == NULL && o->root_ns <= 0)
-		return ca_make(t->cluster, t->serial, t->now_s, o->key, ca,
-		    ERROR_OF(c)) == 0;
-	if (o->cert == NULL && o->root_ns < o->intermediate_ns)
-		return ca_task_fail(c->task, "RootCertTTL must be at least "
-		    "IntermediateCertTTL");
 	if (o->cert == NULL)
-		return ca_make_until(t->cluster, t->serial, t->now_s,
-		    t->now_s + o->root_ns / NS_PER_S, o->key, ca,
-		    ERROR_OF(c)) == 0;
+		return generate_root(c, t, ca);
 	ca->cert = ca_certs_only(o->cert);
 	ca->key = ca_key_only(o->key);
 	return ca_check(ca, ERROR_OF(c)) == 0;
@@ -73,6 +95,8 @@ static bool
 builtin_request_intermediate(const struct ca_context *c, const char *cluster,
     const char *datacenter, char **key, char **csr)
 {
+	if (*key == NULL && (*key = new_key(c->options)) == NULL)
+		return ca_task_fail(c->task, "cannot generate a private key");
 	return ca_intermediate_request(cluster, datacenter, key, csr,
 	    ERROR_OF(c)) == 0;
 }
