@@ -49,6 +49,7 @@
 #define RUNS_PER_TURN	8	/* so that clients do not hold up answers */
 #define BODIES_MAX	(128u << 20)	/* bytes of all requests' bodies */
 #define DROPPED_MAX	(256u << 20)	/* of one that is refused */
+#define CHUNKS_MAX	(64u << 20)	/* the same if its length is unknown */
 #define HEAD_FULL_GAP	512	/* A buffer with less room counts as full. */
 
 static void
@@ -276,7 +277,7 @@ drop_chunk(struct request *r, size_t n)
 		r->dropped = r->body.len;
 		forget_body(r);
 	}
-	if ((r->dropped += n) <= DROPPED_MAX)
+	if ((r->dropped += n) <= CHUNKS_MAX)
 		return MHD_YES;
 	error = body_limit_error(r, r->dropped);
 	response_send_last(r->conn, 413, error);
