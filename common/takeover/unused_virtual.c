@@ -18,33 +18,41 @@ enum {
 
 /* A later Consul would give the address in a remaining tag to another service. */
 static bool
-copy_registration(struct rbuf body, struct wbuf *copy)
+copy_registration(struct rbuf body, struct wbuf *copy, struct virtual_use *use)
 {
 	struct register_request	q;
 	struct rbuf		r = body;
-	bool			transparent;
 
 	if (schema_decode(&register_request_schema, &r, &q) == -1)
 		return false;
-	transparent = q.service != NULL && service_is_transparent(q.service);
+	use->transparent += q.service != NULL &&
+	    service_is_transparent(q.service);
 	if (q.service != NULL && service_drop_virtual_tag(q.service))
 		schema_encode(&register_request_schema, &q, copy);
 	else
 		wb_bytes(copy, body.p, body.n);
 	schema_clear(&register_request_schema, &q);
-	return !transparent;
+	return true;
 }
 
-/* Returns false if the record shows that the addresses must stay. */
+/* Returns false if the record is malformed. */
 static bool
-copy_record(uint8_t type, struct rbuf body, struct wbuf *copy)
+copy_record(uint8_t type, struct rbuf body, struct wbuf *copy,
+    struct virtual_use *use)
 {
-	wb_u8(copy, type);
-	if (type == RECORD_REGISTER)
-		return copy_registration(body, copy);
-	wb_bytes(copy, body.p, body.n);
-	return type != RECORD_METADATA || memmem(body.p, body.n, CONSUL_ASSIGNS,
-	    strlen(CONSUL_ASSIGNS)) == NULL;
+	if (type == RECORD_VIRTUAL || type == RECORD_VIRTUAL_FREE) {
+		use->records++;
+		use->addresses += type == RECORD_VIRTUAL;
+	} else if (type == RECORD_METADATA && memmem(body.p, body.n,
+	    CONSUL_ASSIGNS, strlen(CONSUL_ASSIGNS)) != NULL)
+		use->by_consul = true;
+	else {
+		wb_u8(copy, type);
+		if (type == RECORD_REGISTER)
+			return copy_registration(body, copy, use);
+		wb_bytes(copy, body.p, body.n);
+	}
+	return true;
 }
 
 /* Moves the cursor past one value, and returns that value. */
@@ -59,22 +67,29 @@ next_value(struct rbuf *r)
 }
 
 bool
-drop_unused_virtual(const uint8_t *state, size_t len, struct wbuf *copy)
+drop_virtual(const uint8_t *state, size_t len, struct wbuf *copy,
+    struct virtual_use *use)
 {
 	struct rbuf	r, value;
 	uint8_t		type;
-	bool		found = false;
 
+	memset(use, 0, sizeof(*use));
 	rb_init(&r, state, len);
 	value = next_value(&r);		/* This is the header. */
 	wb_bytes(copy, value.p, value.n);
 	while (rb_ok(&r) && r.n > 0) {
 		type = rb_u8(&r);
-		value = next_value(&r);
-		if (type == RECORD_VIRTUAL || type == RECORD_VIRTUAL_FREE)
-			found = true;
-		else if (!copy_record(type, value, copy))
+		if (!copy_record(type, next_value(&r), copy, use))
 			return false;
 	}
-	return found && rb_ok(&r);
+	return rb_ok(&r);
+}
+
+bool
+drop_unused_virtual(const uint8_t *state, size_t len, struct wbuf *copy)
+{
+	struct virtual_use	use;
+
+	return drop_virtual(state, len, copy, &use) && use.records > 0 &&
+	    use.transparent == 0 && !use.by_consul;
 }
