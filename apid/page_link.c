@@ -4,8 +4,8 @@
  */
 #include "apid/page_link.h"
 
-#include <ctype.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/buf.h"
@@ -14,11 +14,10 @@
 static void
 put_escaped(struct wbuf *w, const char *s, size_t n)
 {
-	for (size_t i = 0; i < n; i++)
-		if (isalnum((unsigned char)s[i]) || strchr("/-._~", s[i]))
-			wb_u8(w, (uint8_t)s[i]);
-		else
-			wb_printf(w, "%%%02X", (unsigned char)s[i]);
+	char	*part = xstrndup(s, n);
+
+	wb_escaped(w, part, "/");
+	free(part);
 }
 
 /* Removes the first segment, and returns true, if it is that word. */

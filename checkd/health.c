@@ -1,7 +1,6 @@
 /*
  * Protocol buffers, as far as one field of the health protocol needs them.
  */
-#include <ctype.h>
 #include <string.h>
 
 #include "checkd/health.h"
@@ -72,15 +71,6 @@ health_code(long code)
 	return names[code];
 }
 
-static int
-hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = (char)tolower((unsigned char)c);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 char *
 health_message(const char *s, size_t n)
 {
@@ -93,9 +83,9 @@ health_message(const char *s, size_t n)
 	out = xmalloc(n + 1);
 	for (i = 0; i < n; i++) {
 		c = (unsigned char)s[i];
-		if (c == '%' && n - i > 2 && hex_digit(s[i + 1]) != -1 &&
-		    hex_digit(s[i + 2]) != -1) {
-			c = hex_digit(s[i + 1]) << 4 | hex_digit(s[i + 2]);
+		if (c == '%' && n - i > 2 && hex_value(s[i + 1]) != -1 &&
+		    hex_value(s[i + 2]) != -1) {
+			c = hex_value(s[i + 1]) << 4 | hex_value(s[i + 2]);
 			i += 2;
 		}
 		out[k++] = c == '\0' ? '?' : (char)c;

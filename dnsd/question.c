@@ -403,14 +403,6 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 		set_dc(q, l, l->n - 1);
 }
 
-static int
-hex_digit(uint8_t c)
-{
-	c = dns_fold(c);
-	return c >= '0' && c <= '9' ? c - '0' :
-	    c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* "1" to "255", without leading zeros. */
 static int
 octet(const uint8_t *label)
@@ -450,7 +442,7 @@ reverse_v6(const struct labels *l, uint8_t *addr)
 
 	memset(addr, 0, 16);
 	for (i = 0; i < 32; i++) {
-		if (l->at[i][0] != 1 || (v = hex_digit(l->at[i][1])) == -1)
+		if (l->at[i][0] != 1 || (v = hex_value(l->at[i][1])) == -1)
 			return false;
 		addr[15 - i / 2] |= (uint8_t)(i % 2 == 0 ? v : v << 4);
 	}

@@ -374,7 +374,7 @@ files_keyring(struct pool *p)
 	} else if (errno == ENOENT)
 		rc = first_key(p);
 	else {
-		refuse_keyring(p, strerror(errno));
+		refuse_keyring(p, text_strerror(errno));
 		rc = -1;
 	}
 	free(path);

@@ -1,6 +1,7 @@
 /*
  * The query part of a URL, and its path.
  */
+#include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -24,21 +25,9 @@ params_add(struct params *p, const char *key, const char *val)
 static const char *
 unescape(char *text)
 {
-	const char	*from = text;
-	char		*to = text;
-	uint8_t		 byte;
-
-	while (*from != '\0') {
-		if (from[0] == '%' && from[1] != '\0' &&
-		    hex_decode(from + 1, 2, &byte) == 0) {
-			*to++ = (char)byte;
-			from += 3;
-		} else {
-			*to++ = *from == '+' ? ' ' : *from;
-			from++;
-		}
-	}
-	*to = '\0';
+	for (char *p = text; (p = strchr(p, '+')) != NULL;)
+		*p = ' ';
+	(void)MHD_http_unescape(text);
 	return text;
 }
 

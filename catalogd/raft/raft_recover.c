@@ -281,7 +281,7 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 		rc = errno == ENOENT ? 0 : -1;
 		if (rc == -1)
 			snprintf(err, errlen, "%s/peers.json: %s", shown,
-			    strerror(errno));
+			    text_strerror(errno));
 		else
 			recovery_over(d, f, m);
 	} else if ((why = recover(d, f, m, text, len, node_id)) != NULL) {

@@ -1,75 +1,50 @@
 /*
  * Text from files, whatever it was saved as: see charset.h.
  */
-#include <stdbool.h>
-#include <stdint.h>
+#include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include <openssl/pkcs12.h>
 
 #include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/utf8.h"
-#include "common/base/buf.h"
+#include "common/base/util.h"
 
-/* Where the text begins, and which byte of a pair of UTF-16 is the high one. */
-struct form {
-	size_t	start;
-	bool	wide;
-	size_t	high;
-};
-
-/* By its mark; without one, by the zeros that UTF-16 has beside ASCII. */
-static struct form
-form_of(const char *s, size_t n)
-{
-	if (n >= 3 && memcmp(s, "\xef\xbb\xbf", 3) == 0)
-		return (struct form){ .start = 3 };
-	if (n >= 2 && memcmp(s, "\xff\xfe", 2) == 0)
-		return (struct form){ 2, true, 1 };
-	if (n >= 2 && memcmp(s, "\xfe\xff", 2) == 0)
-		return (struct form){ 2, true, 0 };
-	if (n >= 2 && (s[0] == '\0') != (s[1] == '\0'))
-		return (struct form){ 0, true, s[0] != '\0' };
-	return (struct form){ 0 };
-}
-
-static unsigned
-unit_at(const char *s, const struct form *f)
-{
-	const uint8_t	*b = (const uint8_t *)s;
-
-	return (unsigned)b[f->high] << 8 | b[1 - f->high];
-}
-
-/* A half of a pair without the other, or of a unit, is no character. */
+/*
+ * Returns the text of UTF-16 that begins with a byte order mark, or NULL if the
+ * bytes are something else.  OpenSSL does not report a broken character, so the
+ * text must give the same bytes again.
+ */
 static char *
-from_utf16(const char *s, size_t n, const struct form *f, size_t *len,
-    unsigned *odd)
+from_utf16(const char *s, size_t n)
 {
-	struct wbuf	w;
-	unsigned	line = 1, u, low;
+	unsigned char	*big, *again = NULL;
+	char		*text, *copy = NULL;
+	int		 len = 0;
 
-	wb_init(&w, 0);
-	for (; n >= 2; s += 2, n -= 2) {
-		u = unit_at(s, f);
-		line += u == '\n';
-		low = n >= 4 ? unit_at(s + 2, f) : 0;
-		if (u >= 0xd800 && u < 0xdc00 && low >= 0xdc00 &&
-		    low < 0xe000) {
-			utf8_put(&w, 0x10000 + ((u - 0xd800) << 10) +
-			    (low - 0xdc00));
-			s += 2;
-			n -= 2;
-			continue;
-		}
-		if (u >= 0xd800 && u < 0xe000 && *odd == 0)
-			*odd = line;
-		utf8_put(&w, u);
-	}
-	if (n > 0 && *odd == 0)
-		*odd = line;
-	*len = w.len;
-	return wb_detach_str(&w);
+	if (n < 2 || n % 2 != 0 || n > INT_MAX / 2 ||
+	    (memcmp(s, "\xff\xfe", 2) != 0 && memcmp(s, "\xfe\xff", 2) != 0))
+		return NULL;
+	/* A zero at the end takes the place of the mark. */
+	big = xcalloc(1, n);
+	if (*s == '\xff')
+		swab(s + 2, big, (ssize_t)n - 2);
+	else
+		memcpy(big, s + 2, n - 2);
+	if ((text = OPENSSL_uni2utf8(big, (int)n)) != NULL &&
+	    OPENSSL_utf82uni(text, -1, &again, &len) != NULL &&
+	    (size_t)len == n && memcmp(again, big, n) == 0 &&
+	    utf8_good(text, strlen(text)) == strlen(text))
+		copy = xstrdup(text);
+	OPENSSL_clear_free(text, text != NULL ? strlen(text) : 0);
+	OPENSSL_clear_free(again, (size_t)len);
+	explicit_bzero(big, n);
+	free(big);
+	return copy;
 }
 
 static unsigned
@@ -85,20 +60,20 @@ line_at(const char *s, size_t n)
 char *
 text_take(char *raw, size_t *len, unsigned *odd)
 {
-	struct form	f = form_of(raw, *len);
-	const char	*s = raw + f.start;
-	size_t		 n = *len - f.start, good;
-	char		*text;
+	size_t	 size = *len, good;
+	size_t	 mark = size >= 3 && memcmp(raw, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+	char	*text = from_utf16(raw, size);
 
 	*odd = 0;
-	if (f.wide)
-		text = from_utf16(s, n, &f, len, odd);
+	if (text != NULL)
+		*len = strlen(text);
 	else {
-		if ((good = utf8_good(s, n)) < n)
-			*odd = line_at(s, good);
-		text = utf8_dup(s, n, len);
+		good = strnlen(raw, mark + utf8_good(raw + mark, size - mark));
+		if (good < size)
+			*odd = line_at(raw, good);
+		text = utf8_dup(raw + mark, size - mark, len);
 	}
-	explicit_bzero(raw, f.start + n);	/* it may have keys in it */
+	explicit_bzero(raw, size);	/* it may have keys in it */
 	free(raw);
 	return text;
 }
@@ -113,7 +88,20 @@ text_read(const char *path, size_t max, size_t *len, unsigned *odd)
 	if (text == NULL)
 		return NULL;
 	text = text_take(text, &n, odd != NULL ? odd : &line);
+	if (strlen(text) != n) {
+		explicit_bzero(text, n);
+		free(text);
+		errno = EILSEQ;
+		return NULL;
+	}
 	if (len != NULL)
 		*len = n;
 	return text;
+}
+
+const char *
+text_strerror(int error)
+{
+	return error != EILSEQ ? strerror(error) : "it contains binary data, or "
+	    "UTF-16 without a byte order mark; save it as UTF-8";
 }

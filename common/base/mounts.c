@@ -7,6 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Without this choice, the header warns about two functions that are unused. */
+#define LIBBSD_OPENBSD_VIS
+#include <bsd/vis.h>
+
 #include "common/base/file.h"
 #include "common/base/util.h"
 
@@ -25,20 +29,6 @@ mounts_read(void)
 	return file_read("/proc/self/mountinfo", TABLE_BYTES_MAX, NULL);
 }
 
-/* The kernel writes white space and backslashes as three octal digits. */
-static void
-unescape(char *to)
-{
-	for (const char *p = to; *p != '\0'; p++, to++)
-		if (*p == '\\' && strspn(p + 1, "01234567") >= 3) {
-			*to = (char)((p[1] - '0') * 64 + (p[2] - '0') * 8 +
-			    p[3] - '0');
-			p += 3;
-		} else
-			*to = *p;
-	*to = '\0';
-}
-
 /* Splits the next complete line in place.  Returns false at the end. */
 static bool
 next_line(char **text, struct mount_line *m)
@@ -48,7 +38,8 @@ next_line(char **text, struct mount_line *m)
 			m->root = strsep(&m->rest, " ");
 		m->point = strsep(&m->rest, " ");
 		if (m->rest != NULL) {
-			unescape(m->point);
+			/* White space and backslashes are in octal. */
+			(void)strunvis(m->point, m->point);
 			return true;
 		}
 	}

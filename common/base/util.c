@@ -121,8 +121,8 @@ uuid_make(char out[37])
 	    (unsigned long long)(b & 0xffffffffffffull));
 }
 
-static int
-hex_value(char c)
+int
+hex_value(int c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
@@ -269,29 +269,6 @@ base64url_decode(const char *s, size_t len, uint8_t *out, size_t max)
 		out[n++] = (uint8_t)(acc >> (6 - i % 4 * 2));
 	}
 	return len % 4 == 1 ? -1 : (int)n;
-}
-
-char *
-base64_text(const void *p, size_t n)
-{
-	const uint8_t	*b = p;
-	char		*text = xmalloc((n + 2) / 3 * 4 + 1), *to = text;
-	uint32_t	 v;
-	size_t		 i;
-
-	for (i = 0; i < n; i += 3) {
-		v = (uint32_t)b[i] << 16;
-		if (i + 1 < n)
-			v |= (uint32_t)b[i + 1] << 8;
-		if (i + 2 < n)
-			v |= b[i + 2];
-		*to++ = base64_digits[v >> 18];
-		*to++ = base64_digits[v >> 12 & 63];
-		*to++ = i + 1 < n ? base64_digits[v >> 6 & 63] : '=';
-		*to++ = i + 2 < n ? base64_digits[v & 63] : '=';
-	}
-	*to = '\0';
-	return text;
 }
 
 bool

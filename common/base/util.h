@@ -36,6 +36,7 @@ char *base64_text(const void *, size_t);	/* the caller frees */
 /* With - and _, without padding (RFC 4648, 5).  Length written, or -1. */
 int base64url_decode(const char *, size_t n, uint8_t *out, size_t max);
 void hex_encode(const void *, size_t, char *out);	/* 2n + 1 */
+int hex_value(int digit);	/* -1 if it is none */
 int hex_decode(const char *, size_t n, uint8_t *out);	/* n even; -1 */
 
 /* Text of whitespace-separated or comparable kinds. */

@@ -97,33 +97,23 @@ next_rune(const char **p)
 	return c;
 }
 
-static int
-hex_value(unsigned long c)
-{
-	if (c >= '0' && c <= '9')
-		return (int)c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? (int)c - 'a' + 10 : -1;
-}
-
 /* \x41 or \x{41}, with s->p behind the x. */
 static int
 scan_hex(struct scan *s, const char *start, unsigned long *c)
 {
-	unsigned long	first, second;
-	int		digit = -1;
+	int	first, second, digit = -1;
 
 	*c = 0;
 	if (*s->p == '\0')
 		return bad_escape(s, start, s->p);
-	if ((first = next_rune(&s->p)) != '{') {
-		second = next_rune(&s->p);
+	if ((first = (int)next_rune(&s->p)) != '{') {
+		second = (int)next_rune(&s->p);
 		if (hex_value(first) < 0 || hex_value(second) < 0)
 			return bad_escape(s, start, s->p);
 		*c = (unsigned long)(hex_value(first) << 4 | hex_value(second));
 		return 0;
 	}
-	while (*s->p != '\0' && (first = next_rune(&s->p)) != '}') {
+	while (*s->p != '\0' && (first = (int)next_rune(&s->p)) != '}') {
 		digit = hex_value(first);
 		*c = *c << 4 | (unsigned long)digit;
 		if (digit < 0 || *c > RUNE_MAX)

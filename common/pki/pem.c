@@ -20,20 +20,11 @@
 char *
 pem_read(const char *path, char *why, size_t whylen)
 {
-	size_t	 len;
-	char	*text = text_read(path, PEM_MAX, &len, NULL);
+	char	*text = text_read(path, PEM_MAX, NULL, NULL);
 
 	if (text == NULL)
 		(void)snprintf(why, whylen, "%s: %s", path, errno == EFBIG ?
-		    "too large for a certificate file" : strerror(errno));
-	else if (memchr(text, '\0', len) != NULL) {
-		(void)snprintf(why, whylen,
-		    "%s: not a PEM file: it contains binary data", path);
-		explicit_bzero(text, len);
-		free(text);
-		text = NULL;
-		errno = EINVAL;
-	}
+		    "too large for a certificate file" : text_strerror(errno));
 	return text;
 }
 

@@ -46,7 +46,7 @@ read_bearer(const char *path)
 
 	if (text == NULL) {
 		fprintf(stderr, "open %s: %s\n", path, errno == ENOENT ?
-		    "no such file or directory" : strerror(errno));
+		    "no such file or directory" : text_strerror(errno));
 		return NULL;
 	}
 	start = text + strspn(text, " \t\r\n");

@@ -104,7 +104,7 @@ read_config(const char *file, bool force)
 
 	if ((text = text_read(file, FILE_MAX, &len, &odd)) == NULL) {
 		fprintf(stderr, "Error reading config file: %s: %s\n", file,
-		    strerror(errno));
+		    text_strerror(errno));
 		return NULL;
 	}
 	if ((tree = json_parse(text, len, err, sizeof(err))) != NULL) {

@@ -80,7 +80,7 @@ is_there(const char *path)
 static void
 say_error(const char *what, const char *path)
 {
-	char	*text = xstrdup(strerror(errno));
+	char	*text = xstrdup(text_strerror(errno));
 
 	*text = (char)tolower((unsigned char)*text);
 	fprintf(stderr, "%sopen %s: %s\n", what, path, text);

@@ -626,7 +626,7 @@ plan_of_file(const char *path, int *agent_fd)
 	    text_read(path, PLAN_MAX, &len, NULL);
 	if (text == NULL) {
 		fprintf(stderr, "Error reading %s: %s\n", path,
-		    strerror(errno));
+		    text_strerror(errno));
 		return NULL;
 	}
 	if ((j = json_parse(text, len, err, sizeof(err))) == NULL)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/acl/template.h"
+#include "common/base/charset.h"
 #include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
@@ -45,7 +46,7 @@ member_add_ticket(const struct local_agent *a, const char *path,
 		    "pass the ticket in a file or on standard input");
 	if ((q->ticket = secret_input(path, "ticket")) == NULL)
 		return local_agent_fail(a, "cannot read the ticket's file: %s",
-		    strerror(errno));
+		    text_strerror(errno));
 	if (*q->ticket == '\0' && q->action == CONTROL_RENAME)
 		return local_agent_fail(a, "a client needs a ticket for its "
 		    "new name; run \"discoctl ticket\" on a server, and pass "

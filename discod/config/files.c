@@ -97,7 +97,7 @@ read_file(struct sources *s, const char *path, enum syntax syntax,
 	unsigned odd;
 
 	if ((text = text_read(path, CONFIG_FILE_MAX, &len, &odd)) == NULL) {
-		problem(p, path, "cannot read the file: %s", strerror(errno));
+		problem(p, path, "cannot read the file: %s", text_strerror(errno));
 		return;
 	}
 	if (odd > 0)
@@ -281,7 +281,7 @@ sources_check_skipped(const struct strs *files, const struct strs *paths,
 		text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
 		if (text == NULL)
 			problem(p, path, "cannot read the file: %s",
-			    strerror(errno));
+			    text_strerror(errno));
 		else
 			sources_insert(&parsed, 0, text,
 			    text[strspn(text, " \t\r\n")] == '{' ? SYNTAX_JSON :

@@ -45,10 +45,10 @@ secret_read(const char *path, const char **why)
 	unsigned	 odd;
 
 	if ((text = text_read(path, SECRET_BYTES_MAX, &len, &odd)) == NULL) {
-		*why = strerror(errno);
+		*why = text_strerror(errno);
 		return NULL;
 	}
-	if (odd > 0 || strlen(text) != len)
+	if (odd > 0)
 		*why = "the file is not text; save it as UTF-8";
 	else if (strspn(text, BLANK) == len)
 		*why = "the file is empty";

@@ -3,6 +3,7 @@
  * have the sockets, swim.c and serf/serf.c the messages.
  */
 #include <string.h>
+#include <zlib.h>
 
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
@@ -16,26 +17,6 @@
  * value is read from its beginning each time that more of it comes.
  */
 #define VALUE_MAX	4096
-
-/* Half a byte at a time: two look-ups for each byte, but a tiny table. */
-uint32_t
-crc32_ieee(const uint8_t *p, size_t n)
-{
-	static const uint32_t	half[16] = {
-		0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac,
-		0x76dc4190, 0x6b6b51f4, 0x4db26158, 0x5005713c,
-		0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c,
-		0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c
-	};
-	uint32_t	crc = ~0u;
-
-	while (n-- > 0) {
-		crc ^= *p++;
-		crc = crc >> 4 ^ half[crc & 15];
-		crc = crc >> 4 ^ half[crc & 15];
-	}
-	return ~crc;
-}
 
 static size_t
 expanded_max(const struct layers *l)
@@ -231,7 +212,7 @@ open_layers(struct layers *l, const uint8_t *p, size_t n, packet_fn *fn,
 	}
 	if (n >= 5 && p[0] == ML_CRC) {
 		rb_init(&r, p + 1, n - 1);
-		if (rb_u32(&r) != crc32_ieee(p + 5, n - 5))
+		if (rb_u32(&r) != crc32_z(0, p + 5, n - 5))
 			return "wrong checksum";
 		p += 5;
 		n -= 5;
@@ -252,7 +233,7 @@ packet_open(struct layers *l, const uint8_t *p, size_t n, packet_fn *fn,
 }
 
 static void
-compress(struct layers *l, const uint8_t *msg, size_t n, struct wbuf *out)
+lzw_wrap(struct layers *l, const uint8_t *msg, size_t n, struct wbuf *out)
 {
 	struct ml_compress	c = { 0 };
 
@@ -274,7 +255,7 @@ packet_seal(struct layers *l, const uint8_t nonce[CRYPT_NONCE], bool crc,
 
 	scratch_reset(w, 0);
 	if (l->compress && n >= l->compress_min) {
-		compress(l, msg, n, w);
+		lzw_wrap(l, msg, n, w);
 		if (w->len >= n)
 			wb_reset(w);
 	}
@@ -287,7 +268,7 @@ packet_seal(struct layers *l, const uint8_t nonce[CRYPT_NONCE], bool crc,
 		wb_u8(out, (uint8_t)l->label.n);
 		wb_bytes(out, l->label.p, l->label.n);
 	}
-	sum = crc ? crc32_ieee(msg, n) : 0;
+	sum = crc ? (uint32_t)crc32_z(0, msg, n) : 0;
 	be[0] = ML_CRC;
 	be[1] = (uint8_t)(sum >> 24);
 	be[2] = (uint8_t)(sum >> 16);
@@ -610,7 +591,7 @@ frame_seal(struct layers *l, const uint8_t nonce[CRYPT_NONCE], bool answer,
 
 	scratch_reset(&l->packed, 0);
 	if (l->compress) {
-		compress(l, msg, n, &l->packed);
+		lzw_wrap(l, msg, n, &l->packed);
 		msg = l->packed.p;
 		n = l->packed.len;
 	}

@@ -98,6 +98,4 @@ enum frame_result frame_read(struct frame *, struct layers *, const uint8_t *,
 int frame_seal(struct layers *, const uint8_t nonce[CRYPT_NONCE], bool answer,
     const uint8_t *msg, size_t n, struct wbuf *out);
 
-uint32_t crc32_ieee(const uint8_t *, size_t);
-
 #endif

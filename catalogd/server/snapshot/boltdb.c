@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "common/base/util.h"
+
 #define MAGIC		0xed0cdaedu
 #define VERSION		2
 #define PAGE_HEAD	16
@@ -45,16 +47,6 @@ number(const uint8_t *p, size_t n)
 
 /* ---- meta pages ---- */
 
-static uint64_t
-fnv1a(const uint8_t *p, size_t n)
-{
-	uint64_t	h = 0xcbf29ce484222325u;
-
-	for (; n > 0; n--)
-		h = (h ^ *p++) * 0x100000001b3u;
-	return h;
-}
-
 /* The transaction of the meta page there; false: it does not check out. */
 static bool
 read_meta(const uint8_t *file, size_t len, size_t at, struct bolt *b,
@@ -64,7 +56,7 @@ read_meta(const uint8_t *file, size_t len, size_t at, struct bolt *b,
 
 	if (len < PAGE_HEAD + META_LEN || at > len - PAGE_HEAD - META_LEN ||
 	    number(m, 4) != MAGIC || number(m + 4, 4) != VERSION ||
-	    number(m + META_SUM, 8) != fnv1a(m, META_SUM))
+	    number(m + META_SUM, 8) != hash_bytes(m, META_SUM, 0))
 		return false;
 	b->p = file;
 	b->len = len;
