@@ -89,7 +89,7 @@ struct member_group {
 
 /* The members that the conditions mention.  A large pool is counted rarely. */
 struct census {
-	struct member_group	 failed, other_disco, consul;
+	struct member_group	 failed, old_disco, other_disco, consul;
 	struct member_group	 flapping, unreachable, through_hubs;
 	uint64_t		 next_ns;
 	bool			 current;

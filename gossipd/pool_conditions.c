@@ -116,7 +116,7 @@ count_failed(struct pool *p, const struct serf_member *m)
 		    gaddr_text(&m->id->addr, at));
 }
 
-/* The tag is "1.8.7:disco0.5.0" for disco, and "1.16.4:COMMIT" for Consul. */
+/* The tag is "1.8.7:disco1.1.0" for disco, and "1.16.4:COMMIT" for Consul. */
 static void
 count_version(struct census *c, const struct serf_member *m)
 {
@@ -131,8 +131,9 @@ count_version(struct census *c, const struct serf_member *m)
 	version = text = xmemdup_str(build.p,
 	    build.n < BUILD_SHOWN ? build.n : BUILD_SHOWN);
 	if ((mark = strstr(text, ":" TAG_DISCO)) != NULL) {
-		g = &c->other_disco;
 		version = mark + strlen(":" TAG_DISCO);
+		g = version_to_level(version) < LEVEL_BASE ? &c->old_disco :
+		    &c->other_disco;
 	}
 	/* A follower shows the version of Consul's servers before ours. */
 	if ((mark == NULL || strcmp(version, DISCO_VERSION) != 0) &&
@@ -168,6 +169,7 @@ void
 pool_census_clear(struct census *c)
 {
 	wb_free(&c->failed.examples);
+	wb_free(&c->old_disco.examples);
 	wb_free(&c->other_disco.examples);
 	wb_free(&c->consul.examples);
 	wb_free(&c->flapping.examples);
@@ -187,6 +189,7 @@ take_census(struct pool *p, uint64_t now)
 	grace_ns = FAILED_ROUNDS * pool_conf(p).swim.probe_interval_ns;
 	pool_census_clear(c);
 	wb_init(&c->failed.examples, 0);
+	wb_init(&c->old_disco.examples, 0);
 	wb_init(&c->other_disco.examples, 0);
 	wb_init(&c->consul.examples, 0);
 	wb_init(&c->flapping.examples, 0);
@@ -195,7 +198,7 @@ take_census(struct pool *p, uint64_t now)
 	c->current = true;
 	c->next_ns = now + serf_count_all(p->serf) * CENSUS_NS;
 	while ((m = serf_member_next(p->serf, &i)) != NULL) {
-		if (m->status == MEMBER_ALIVE && !p->wan)
+		if (m->status == MEMBER_ALIVE)
 			count_version(c, m);
 		if (m->status != MEMBER_LEFT && !p->wan)
 			count_reach(p, m);
@@ -243,6 +246,11 @@ report_members(struct pool *p)
 	    "replying to probes through the servers");
 	report_group(p, CONDITION_MEMBERS_FAILED, &c->failed,
 	    "listed as failed");
+	report_group(p, CONDITION_UNSUPPORTED_VERSION, &c->old_disco,
+	    "running a version before 1.0");
+	/* Each datacenter upgrades or leaves Consul at its own pace. */
+	if (p->wan)
+		return;
 	report_group(p, CONDITION_MIXED_VERSIONS, &c->other_disco,
 	    "running another version than this node's " DISCO_VERSION);
 	report_group(p, CONDITION_CONSUL_MEMBERS, &c->consul, "running Consul");

@@ -29,8 +29,8 @@ int tree_json(struct request *, struct json *, struct schema *,
     unsigned flags, void *obj);
 
 /*
- * Validates the named ports of a catalog write and fills in its Port, because a
- * leader of version 0.5 does neither.  Returns false after replying.
+ * Validates the named ports of a catalog write and fills in its Port.  Returns
+ * false after replying.
  */
 struct node_service;
 bool body_ports(struct request *, struct node_service *);

@@ -289,9 +289,8 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 			    "the current value");
 		else if (err_is_unimplemented(error) && r->route != NULL &&
 		    (r->route->flags & R_UPGRADE) != 0)
-			reply_text(r, 500, "this operation requires disco 0.5 "
-			    "or later on all servers; upgrade them (%s)",
-			    error);
+			reply_text(r, 500, "this operation requires disco on "
+			    "all servers (%s)", error);
 		else
 			reply_text(r, status_of(error), "%.*s",
 			    shown(r, error), error);

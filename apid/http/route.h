@@ -25,7 +25,7 @@ enum route_flag {
 	R_ALIASED = 256,	/* arg is another path of the same endpoint;
 				   block_endpoints blocks both or neither */
 	R_SECRET_TAIL = 512,	/* R_LOGGED omits the rest of the path */
-	R_UPGRADE = 1024,	/* servers before 0.5 lack its methods */
+	R_UPGRADE = 1024,	/* Consul's servers lack its methods */
 	R_EXPLAIN = 2048,	/* no client expects a denial without detail */
 	R_SIDECAR = 4096,	/* the port for sidecars serves GET or PUT */
 	R_ORDERED = 8192,	/* catalogd decides about an abandoned write */

@@ -28,7 +28,7 @@
 /* A lost stream is worth these attempts, because a query brings every row. */
 #define REDIALS		2	/* at once, if a server refuses the connection */
 #define REDIAL_MS	1000	/* within this time */
-#define ELECTION_TRIES	24	/* for 9 s, if one before 0.9 has no leader */
+#define ELECTION_TRIES	24	/* for 9 s, while there is no leader */
 #define LONG_FAILURES	8	/* enough for the longest backoff */
 
 static const struct query_pace query_pace = {

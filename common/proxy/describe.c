@@ -342,7 +342,7 @@ describe_gateway(const struct node_service *service, struct sidecar *sidecar,
 	if (listener == NULL)
 		add_problem(problems, "the gateway", sidecar->service, "it has "
 		    "no listeners; it needs an ingress-gateway entry of that "
-		    "name, and an agent of disco 0.8 or later");
+		    "name, and an agent of disco");
 	for (; listener != NULL; listener = listener->next)
 		add_gateway_listener(listener, sidecar, problems);
 	json_free(list);

@@ -364,7 +364,7 @@ drop_result(struct feed *feed, const char *error)
 /*
  * If the servers compile no chain, an upstream is the service of its own name.
  * No other error has that effect, because a resolver may exclude some of its
- * instances.  A known chain also stays while a server of version 0.5 responds.
+ * instances.
  */
 static void
 chain_failed(struct feed *feed, const char *error)

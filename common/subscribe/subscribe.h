@@ -86,7 +86,7 @@ struct stream_summary {
 	uint64_t	 permissions;	/* the version of the token's */
 	uint64_t	 history;	/* the server's ID of it, or 0 */
 	uint64_t	 digest;	/* of the client's rows by now */
-	bool		 has_digest;	/* false from a server of 0.5 */
+	bool		 has_digest;
 	bool		 filtered;	/* as in the RPC's query metadata */
 	bool		 granted;	/* the token may read every row */
 };

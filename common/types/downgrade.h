@@ -6,7 +6,7 @@
 
 #include "common/schema/schema.h"
 
-/* To is a version such as "0.4".  Cancel needs none. */
+/* To is a version such as "1.1".  Cancel needs none. */
 #define DOWNGRADE_REQUEST(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , to, "To", 0, NULL)					\

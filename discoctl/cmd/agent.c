@@ -248,7 +248,7 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	char		*path, *id, *why, *what, dur[32], end[48] = "";
 	int		 rc;
 
-	/* Agents before 0.10 ignore ?restart, so apply its rules here too. */
+	/* Consul's agents ignore ?restart, so apply its rules here too. */
 	if (restart && has_other_maintenance(c, service)) {
 		print_maintenance_stays(service);
 		return 0;

@@ -319,7 +319,7 @@ send_key_write(struct ctl *c, const struct key_write *w, const char *what,
 	free(path);
 	if (rc == 1 && w->ttl != NULL)
 		fprintf(stderr, "%s: the agent does not support keys with a "
-		    "TTL; use an agent of disco 0.5 or later\n", what);
+		    "TTL; use an agent of disco\n", what);
 	return rc == 0 ? 0 : -1;
 }
 

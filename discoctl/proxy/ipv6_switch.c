@@ -46,8 +46,8 @@ send_position(void *arg)
 	else if (is_delivered(IPV6_SWITCH_BLOCK_PORT) && !s->warned) {
 		s->warned = true;
 		log_warnx("cannot apply MeshDestinationsOnly to IPv6: this "
-		    "network lacks the rules for it; redirect its traffic with "
-		    "disco 0.8 or later, on a kernel that has xt_recent");
+		    "network lacks the rules for it; redirect its traffic "
+		    "again, on a kernel that has xt_recent");
 	}
 }
 

@@ -24,7 +24,7 @@ hint_unexplained(const struct why_facts *f, struct why *w)
 		    (at == f->asked || at[-1] == '.' || at[-1] == '_'))
 			service = j->key;
 	why_hint(w, "This agent cannot explain DNS names, because it runs "
-	    "Consul or disco before 0.5. For the reasons, give the name of the "
+	    "Consul. For the reasons, give the name of the "
 	    "service or node alone: discoctl why %s",
 	    shell_operands(str_or(service, "NAME"), NULL).text);
 }
@@ -62,7 +62,7 @@ overrule_answered(const struct why_facts *f, struct why *w)
 	    "has no address for it");
 	if (f->unexplained && strpbrk(f->name->name,
 	    f->name->kind == WHY_NODE ? " " : ". ") != NULL)
-		why_hint(w, "Consul and disco before 0.5 cannot serve a "
+		why_hint(w, "Consul cannot serve a "
 		    "service with a dot in its name, or any name with a "
 		    "space.");
 	else if (f->acls)

@@ -72,8 +72,7 @@ explain_absence(const char *text, const char *service, bool enabled,
 	xasprintf(&w->verdict, "%s does not resolve, because the servers "
 	    "assign no virtual addresses yet.", text);
 	strs_add(&w->hints, "They begin when a transparent sidecar registers, "
-	    "or when their key \"version\" is 1.11 or later. All servers must "
-	    "run disco 0.7 or later.");
+	    "or when their key \"version\" is 1.11 or later.");
 }
 
 void

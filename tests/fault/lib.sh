@@ -43,6 +43,8 @@ machine() { # NODE SHIFT BAD-DISK: as machine.c reads it
 	$PY -c 'import struct, sys; open(sys.argv[1], "r+b").write(struct.pack("=qq", *map(int, sys.argv[2:])))' "$T/$1/machine" "$2" "$3"
 }
 clock() { machine "$1" "$2" 0; }
+# dated FUNCTION NODE ARGUMENT...: also gives discod or discoctl the host's clock.
+dated() { MACHINE=$T/$2/machine LD_PRELOAD=$T/machine.so "$@"; }
 # skip_time SECONDS NODE...: their timers expire as if that much more time had passed.
 skip_time() {
 	local n

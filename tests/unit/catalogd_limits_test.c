@@ -12,6 +12,7 @@
 #include "catalogd/server/snapshot/snapshot.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/snapshot/archive.h"
 #include "tests/unit/catalogd_world.h"
 
 #define MB (1u << 20)
@@ -348,7 +349,8 @@ restore(struct world *w, uint64_t index, const struct wbuf *state)
 	static char	 text[256];
 	struct answer	 a = { .w = w };
 
-	server_restore(w->srv, index, state->p, state->len, NULL, on_restored,
+	server_restore(w->srv, &(struct archive_meta){ .index = index },
+	    state->p, state->len, NULL, on_restored,
 	    &a);
 	if (!a.there)
 		await(&a);
@@ -417,7 +419,8 @@ START_TEST(others_are_answered_while_a_state_is_read)
 		    "have them, so that nobody could say it was made up", 90);
 	}
 	a.w = &w;
-	server_restore(w.srv, 5, state.p, state.len, NULL, on_restored, &a);
+	server_restore(w.srv, &(struct archive_meta){ .index = 5 },
+	    state.p, state.len, NULL, on_restored, &a);
 	wb_free(&state);
 	for (i = 0; i < 5; i++) {
 		ck_assert_uint_eq(count_nodes(&w), 0);

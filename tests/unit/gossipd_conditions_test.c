@@ -254,13 +254,23 @@ START_TEST(other_versions_are_counted_and_named)
 	ck_assert_str_eq(conditions(), "");
 	announce("follower", "1.16.4:disco" DISCO_VERSION);
 	ck_assert_str_eq(conditions(), "");
-	announce("old", "1.8.7:disco0.4.0");
+	announce("old", "1.8.7:disco1.0.0");
 	announce("other", "1.16.4:0f1e2d3c");
 	ck_assert_str_eq(conditions(), "mixed-versions: 1 of 5 members is "
 	    "running another version than this node's " DISCO_VERSION ": old "
-	    "(0.4.0).\n"
+	    "(1.0.0).\n"
 	    "consul-members: 1 of 5 members is running Consul: other "
 	    "(1.16.4).\n");
+	mesh_free(&m);
+}
+END_TEST
+
+START_TEST(a_version_before_1_0_is_unsupported)
+{
+	cluster(1);
+	announce("ancient", "1.8.7:disco0.11.0");
+	ck_assert_str_eq(conditions(), "unsupported-version: 1 of 2 members is "
+	    "running a version before 1.0: ancient (0.11.0).\n");
 	mesh_free(&m);
 }
 END_TEST
@@ -301,5 +311,6 @@ UNIT_MAIN("gossipd_conditions",
     a_node_that_nothing_reaches_does_not_blame_udp,
     only_a_large_skew_is_reported,
     other_versions_are_counted_and_named,
+    a_version_before_1_0_is_unsupported,
     a_pool_near_its_limit_is_reported,
     a_long_list_keeps_the_fault_that_explains_most)

@@ -78,8 +78,7 @@ decode(const struct defaults_query *q, const uint8_t *body, size_t len,
 	if (q->request.ingress == (response->ingress != NULL))
 		return 0;
 	schema_clear(&defaults_response_schema, response);
-	*error = "an ingress gateway requires disco 0.8 or later on all "
-	    "servers";
+	*error = "an ingress gateway requires disco on all servers";
 	return -1;
 }
 

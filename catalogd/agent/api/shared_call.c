@@ -191,8 +191,7 @@ on_failure(struct shared_call *c, enum call_status status, const char *error)
 
 	if (err_is_unimplemented(error)) {
 		if (c->route.write.registration != NULL)
-			str_set(&c->route.obstacle, "the servers run Consul, "
-			    "or a version of disco before 0.9");
+			str_set(&c->route.obstacle, "the servers run Consul");
 		run_local_only(c);
 	} else if ((lost || err_is_not_executed(error)) &&
 	    now_ms(c) + RETRY_MS < c->end_ms && c->body.n <= RETRY_BYTES) {

@@ -404,7 +404,7 @@ restore(struct exchange *x)
 	else {
 		x->state = X_RESTORING;
 		stream_deadline(x->s, RESTORE_MS);
-		server_restore(x->all->server, m.index, state, len, x->author,
+		server_restore(x->all->server, &m, state, len, x->author,
 		    on_restored, x);
 	}
 	archive_meta_clear(&m);

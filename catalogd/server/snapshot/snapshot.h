@@ -41,7 +41,7 @@ typedef void server_restored_fn(const char *error, void *arg);
  * are copied, and are validated before anything is proposed.  by is the author
  * for the history, or NULL.
  */
-void server_restore(struct server *, uint64_t meta_index,
+void server_restore(struct server *, const struct archive_meta *,
     const uint8_t *state, size_t, const char *by, server_restored_fn *,
     void *arg);
 /* Returns the bytes of state that an uploaded archive may have. */
