@@ -12,11 +12,6 @@ variant() { step "$1" env BUILD="$BUILD" SEED="$(date +%s)" "${@:2}"; }
 build_releases() { # STEP RELEASE...
 	step "$1" sh -c 'for r; do mk/release "$r" || [ $? -eq 77 ] || exit; done' sh "${@:2}"
 }
-# Prints the releases that tests ask for with RELEASE=.
-named_releases() {
-	grep -rhE '^[^#]*old_programs' tests/{fault,interop,net} |
-	    sed -nE 's/.*RELEASE(=|:-)([0-9a-f.]+).*/\2/p' | sort -u
-}
 
 part_gate() {
 	step test-programs make -j"$CPUS" "${FLAGS[@]}" tests-built || return
@@ -45,10 +40,8 @@ part_install() {
 }
 
 part_upgrade() {
-	local releases
-	mapfile -t releases < <(named_releases)
 	begin debian tests/run "$BUILD" package/debian
-	build_releases older-releases previous "${releases[@]}"
+	build_releases older-releases previous earlier
 	finish debian
 	check_part upgrade -package/debian
 }
@@ -128,17 +121,11 @@ part_long-rolling() {
 	done
 }
 
-upgrade_from() { step "from-$1" env RELEASE="$1" tests/run "$BUILD" net/upgrade-secure lifecycle "${@:2}"; }
 part_long-releases() {
 	local version
-	for version in $(mk/release -l | awk 'NR > 1 { print $1 }'); do
-		case $version in
-		0.4.0) upgrade_from "$version" ;;
-		0.5.0) upgrade_from "$version" net/downgrade-secure ;;
-		0.[678].0) upgrade_from "$version" net/{downgrade-secure,previous-responses} ;;
-		0.9.0) upgrade_from "$version" net/{downgrade-secure,previous-responses,newer-entries} ;;
-		*) upgrade_from "$version" net/{downgrade-secure,previous-responses,newer-entries} fault/founding ;;
-		esac
+	for version in $(mk/release -l | awk 'NR > 1 && $1 !~ /^0/ { print $1 }'); do
+		step "from-$version" env RELEASE="$version" tests/run "$BUILD" lifecycle fault/founding \
+		    net/{upgrade-secure,downgrade-secure,previous-responses,newer-entries}
 	done
 	step tests-of-previous tests/of-release "$BUILD" previous
 	step tests-of-earlier tests/of-release "$BUILD" earlier

@@ -270,25 +270,12 @@ class Round:
         return len(leaders) == 1 and all(leaders) and (
             not key or all(s.ask("kv/%s?stale" % key, MANAGEMENT) for s in self.all))
 
-    def follow_doctor(self, restarted):
-        """The previous release keeps its first choice, so doctor advises to restart it."""
-        old = [s for s in self.new if s.programs != NEW and s not in restarted]
-        for finding in (old and self.new[0].ask("disco/conditions") or {}).get("Conditions", []):
-            for server in old:
-                if "If %s runs disco" % server in finding["Fix"]:
-                    shell("say", "doctor advises to restart %s" % server)
-                    restarted.add(server)
-                    old.remove(server)
-                    self.restart(server)
-
     def settle(self):
         """Returns true as soon as all servers have one leader."""
         end = time.monotonic() + (HANGS_S if self.must_elect() else WATCH_S)
-        restarted = set()
         while not self.has_leader():
             if time.monotonic() > end or self.second_logs():
                 return False
-            self.follow_doctor(restarted)
             time.sleep(1)
         return True
 

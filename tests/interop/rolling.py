@@ -182,22 +182,6 @@ def bounded_log(site):
     site.verify_upgrade()
 
 
-def old_standby(site):
-    """A standby of release 0.7.0, which is outside Consul's Raft, becomes a follower."""
-    shell("link_0_7_0")
-    if not os.path.exists(T + "/0.7.0/consul"):
-        return
-    host = site.consul_followers()[0]
-    site.replace(host, "TERM", "0.7.0")
-    site.await_writes([host])
-    until("Consul removes the standby", lambda: host.raft_address not in site.votes())
-    site.replace(host, "TERM")
-    site.await_health(host)
-    site.verify_consul_leads()
-    site.roll("TERM", "last")
-    site.verify_upgrade()
-
-
 # ---- whole rollouts ----
 
 def in_place(how, leader):
@@ -321,7 +305,6 @@ PARTS = {
     "leave-leader-last": in_place("leave", "last"),
     "lost-log": lost_log,
     "at-once": at_once,
-    "old-standby": old_standby,
     "late-feature": late_feature,
     "accepted-loss": accepted_loss,
     "left-behind": left_behind,

@@ -10,10 +10,9 @@ export VOTERS=${VOTERS:-3} TOKEN=5d1c9f0e-52b1-4c0e-9a57-3f6f0c1d2e4b
 LEAVE_TOKEN=0b7f3c52-6d0e-4a41-8f1b-92c4e5a7d310
 # disco is one file with Consul's name, and gets Consul's command line.
 DISCO=$T/disco/consul
-declare -A PID PROGRAM=([consul]=$CONSUL [disco]=$DISCO [0.7.0]=$T/0.7.0/consul)
-mkdir "$T/disco" "$T/0.7.0"
+declare -A PID PROGRAM=([consul]=$CONSUL [disco]=$DISCO)
+mkdir "$T/disco"
 ln -s "$BIN/discoctl" "$DISCO"
-link_0_7_0() { RELEASE=a281ea86 old_programs && ln -sf "$OLD_PROGRAMS/discoctl" "${PROGRAM[0.7.0]}"; }
 
 net_up $((2 * VOTERS + 2))
 (cd "$T" && "$CONSUL" tls ca create && "$CONSUL" tls cert create -server &&
@@ -39,7 +38,7 @@ for n in $NODES; do
 done
 echo '{ "accept_feature_loss": true }' >"$T/accept.json"
 
-# start_as NODE consul|disco|0.7.0 [OPTION...]
+# start_as NODE consul|disco [OPTION...]
 start_as() {
 	run_on "$1" consul.log "${PROGRAM[$2]}" agent -config-file "$T/$1/consul.json" "${@:3}"
 	PID[$1]=$!

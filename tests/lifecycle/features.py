@@ -1,14 +1,11 @@
 """
-The data of the features that version 0.4 lacks: key history, the service mesh's rules,
+Data beyond plain keys: key history, the service mesh's rules,
 leases and keys with a TTL.  Some of it must stay, and some must expire within seconds.
 """
 import base64
 import json
 
-from waiting import eventually, require
-
-# The names under which "discoctl operator downgrade" lists the lasting data.
-NAMES = ["leased/24h", "ttl/24h", "kept/", "brief/", "service-defaults/db", "service-intentions/db"]
+from waiting import require
 
 
 def use(cluster):
@@ -27,26 +24,9 @@ def use(cluster):
         _lease(server, "renew/leased/24h")
 
 
-def remove(cluster):
-    admin = cluster.admin()
-    for command in ("kv retention delete kept/", "kv retention delete brief/", "kv delete ttl/24h",
-                    "intention delete web db", "config delete -kind=service-defaults -name=db"):
-        admin.run("discoctl " + command)
-    _lease(admin, "deregister/leased/24h")
-    cluster.has_features = False
-
-
 def write_short_lived(server):
     _write_with_ttl(server, "1s")
     server.run("discoctl kv put brief/key 1 && discoctl kv put brief/key 2")
-
-
-def reuse_expired_key(cluster):
-    """Makes a write that version 0.4 would undo if it replayed the log."""
-    admin, key = cluster.admin(), cluster.application.new_key()
-    admin.run("discoctl kv put -ttl=1s %s expired" % key)
-    eventually(lambda: require(not admin.read("/v1/kv/" + key), key + " has not expired"))
-    cluster.application.write(admin, key)
 
 
 def are_kept(cluster):

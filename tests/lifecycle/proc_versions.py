@@ -1,7 +1,6 @@
 """The procedures of upgrade.md, and two mistakes that an administrator can make."""
 import shutil
 
-import features
 import invariants
 import joining
 from cluster import leader, require_healthy
@@ -66,7 +65,7 @@ def _issue_ticket(cluster):
 
 
 def _go_back(cluster):
-    """Installs the old programs.  They store tickets in another way, but must have the same."""
+    """Installs the old programs, which must have the same tickets."""
     before = cluster.unused_tickets(cluster.admin())
     _install_everywhere(cluster, cluster.old_package)
     joining.list_servers(cluster)
@@ -99,16 +98,6 @@ def _prepare_downgrade(cluster, rng):
     _prune_former_servers(cluster)
     server = rng.choice(cluster.servers)
     command = "discoctl operator downgrade -to=" + _name(cluster.old_package)
-    if cluster.old_package.version < (0, 5):
-        for option in "", " -apply":
-            output = server.run("! %s%s 2>&1" % (command, option))
-            missing = [name for name in features.NAMES if name not in output]
-            require(not missing, "the list of obstacles lacks %s:\n%s" % (missing, output))
-        invariants.check(cluster)
-        features.reuse_expired_key(cluster)
-        features.remove(cluster)
-        for ticket in sorted(cluster.unused_tickets(server)):
-            server.run("discoctl ticket -revoke=" + ticket[:8])
     server.run(command)
     server.run(command + " -apply")
 
@@ -116,10 +105,6 @@ def _prepare_downgrade(cluster, rng):
 @procedure(two_versions=True)
 def downgrade_unprepared(cluster, rng):
     """The old programs either work with all the data, or refuse it without changing it."""
-    if cluster.old_package.version < (0, 5):
-        features.reuse_expired_key(cluster)
-        if rng.choice(["the data stays", "the data is deleted"]) == "the data is deleted":
-            features.remove(cluster)
     servers = _leader_last(cluster)
     for done, server in enumerate(servers):
         server.systemctl("stop")
