@@ -14,6 +14,7 @@
 #include "catalogd/raft/raft_recover.h"
 #include "catalogd/raft/raft_salvage.h"
 #include "common/base/log.h"
+#include "common/base/progress.h"
 #include "common/base/rng.h"
 
 static uint64_t
@@ -363,6 +364,7 @@ replica_free(struct replica *r)
 		replica_flush(r);
 	if (r->disk != NULL)
 		disk_stop(r->disk, &r->meta);
+	progress_watch(NULL, NULL);
 	conns_free(r->peers);
 	replica_snap_drop(r->received);
 	disk_close(r->disk);

@@ -10,6 +10,7 @@
 
 #include "common/acl/index.h"
 #include "common/codec/hcl_parse.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"
 
@@ -134,6 +135,7 @@ is_word(const struct text_token *t, const char *word)
 	char	*s;
 	bool	 same;
 
+	progress();
 	if (memchr(t->s, '\\', t->len) == NULL)
 		return t->type == TEXT_STRING ? t->len == len + 2 &&
 		    strncasecmp(t->s + 1, word, len) == 0 :

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/progress.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/hcl_int.h"
@@ -492,6 +493,7 @@ scan_next(struct scan *s)
 	struct text_token	 t;
 	int			 c;
 
+	progress();
 	do
 		c = next(s);
 	while (c == ' ' || c == '\t' || c == '\n' || c == '\r');

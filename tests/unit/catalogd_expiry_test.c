@@ -2,10 +2,13 @@
  * Leases and keys with a TTL, through the server half.  The TTLs are an hour,
  * and the tests make the timers due.
  */
+#include <sys/resource.h>
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "catalogd/raft/raft_disk_int.h"
 #include "catalogd/raft/raft_i.h"
@@ -15,6 +18,7 @@
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/duration.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/types/lease.h"
 #include "tests/unit/catalogd_world.h"
@@ -410,6 +414,78 @@ START_TEST(snapshot_and_new_leader_start_the_time_again)
 }
 END_TEST
 
+/* ---- long work ---- */
+
+static void
+work(unsigned ms)
+{
+	for (unsigned i = 0; i < ms * PROGRESS_STEPS; i++) {
+		if (i % PROGRESS_STEPS == 0)
+			usleep(1000);
+		progress();
+	}
+}
+
+START_TEST(time_of_long_work_does_not_count_against_a_lease)
+{
+	struct lease_request	r = lease_request(LEASE_REGISTER, "web", "1");
+	struct world		w;
+	uint64_t		since;
+
+	world_setup(&w);
+	r.lease.ttl = NS_PER_S;
+	since = ev_now(w.ev);
+	ck_error(&w, "Lease.Apply", &lease_request_schema, &r, NULL);
+	work(600);
+	while (strcmp(status_of(&w, "1"), "passing") == 0)
+		world_run(&w, 10);
+	ck_assert_uint_ge(ev_now(w.ev) - since, 1500);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(follower_that_always_stalls_only_slows_the_timers)
+{
+	struct world	 w;
+	struct stall	*stall;
+	uint64_t	 before;
+
+	world_setup(&w);
+	stall = &w.srv->replica->stall;
+	before = replica_stalled_ms(w.srv->replica);
+	/* These are the heartbeats of several minutes, at one moment. */
+	for (int i = 0; i < 10000; i++) {
+		stall->counted_ms = 0;
+		replica_note_follower_stall(w.srv->replica);
+	}
+	ck_assert_uint_gt(replica_stalled_ms(w.srv->replica), before);
+	ck_assert_uint_le(replica_stalled_ms(w.srv->replica), before + 30000);
+	world_clear(&w);
+}
+END_TEST
+
+/* The signs of life for the watchdog end together with the counted time. */
+START_TEST(endless_loop_is_no_progress)
+{
+	struct rusage	self;
+	struct world	w;
+	uint64_t	stalled;
+
+	world_setup(&w);
+	work(200);
+	ck_assert_int_eq(getrusage(RUSAGE_SELF, &self), 0);
+	for (uint64_t i = 0; i < (uint64_t)self.ru_maxrss * 1200; i++)
+		progress();
+	stalled = replica_stalled_ms(w.srv->replica);
+	work(200);
+	ck_assert_uint_eq(replica_stalled_ms(w.srv->replica), stalled);
+	world_run(&w, 10);
+	work(200);
+	ck_assert_uint_gt(replica_stalled_ms(w.srv->replica), stalled);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_expiry",
     only_keys_with_a_ttl_expire,
     key_expires_no_earlier_than_its_ttl,
@@ -424,4 +500,7 @@ UNIT_MAIN("catalogd_expiry",
     services_do_not_share_ids,
     agents_and_the_catalog_cannot_touch_a_lease,
     ordinary_node_keeps_a_reserved_name,
-    snapshot_and_new_leader_start_the_time_again)
+    snapshot_and_new_leader_start_the_time_again,
+    time_of_long_work_does_not_count_against_a_lease,
+    follower_that_always_stalls_only_slows_the_timers,
+    endless_loop_is_no_progress)

@@ -2,6 +2,7 @@
  * A follower that applies entries more slowly than its leader commits them.
  * It has no vote, so a busy machine cannot cause an election.
  */
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <bsd/string.h>
@@ -11,6 +12,7 @@
 #include "catalogd/raft/raft.h"
 #include "common/base/log.h"
 #include "tests/unit/common_unit.h"
+#include "common/base/progress.h"
 
 #define NENTRIES	200
 #define APPLY_US	10000	/* all entries take several election timeouts */
@@ -24,9 +26,33 @@ struct node {
 	uint32_t	 dial_id;
 	bool		 dialing;
 	int		 applied;
+	int		 incoming;	/* the socket that the peer writes to */
+	bool		 stalls;
 };
 
 static struct ev *ev;
+
+static int
+unread_bytes(const struct node *node)
+{
+	int n;
+
+	ck_assert_int_eq(ioctl(node->incoming, FIONREAD, &n), 0);
+	return n;
+}
+
+/* Works until the peer has been sent something three times. */
+static void
+stall(const struct node *node)
+{
+	for (int i = 0, ms = 0; i < 3; i++)
+		for (int n = unread_bytes(node->peer);
+		    unread_bytes(node->peer) == n; usleep(1000)) {
+			ck_assert_int_lt(ms++, UNIT_HANG_MS);
+			for (int k = 0; k < PROGRESS_STEPS; k++)
+				progress();
+		}
+}
 
 static void
 on_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
@@ -41,6 +67,8 @@ on_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 	node->applied++;
 	if (node->slow)
 		usleep(APPLY_US);
+	if (node->stalls)
+		stall(node);
 }
 
 static void
@@ -113,6 +141,7 @@ step(struct node nodes[2])
 		nodes[i].dialing = false;
 		ck_assert_int_eq(socketpair(AF_UNIX,
 		    SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
+		nodes[!i].incoming = fds[0];
 		replica_accept(nodes[!i].replica, fds[0], nodes[i].address);
 		replica_dialed(nodes[i].replica, nodes[i].dial_id, fds[1],
 		    NULL);
@@ -137,18 +166,35 @@ add_follower(struct node nodes[2])
 		step(nodes);
 }
 
-START_TEST(a_slow_follower_lags_until_it_has_caught_up)
+/* The follower starts last, and so has the progress hook. */
+static void
+setup(struct node nodes[2])
 {
-	struct node nodes[2] = {
-		{ .peer = &nodes[1], .address = "10.0.0.1:8300" },
-		{ .peer = &nodes[0], .address = "10.0.0.2:8300", .slow = true }
-	};
-
+	nodes[0] = (struct node){ .peer = &nodes[1], .address = "10.0.0.1:8300" };
+	nodes[1] = (struct node){ .peer = &nodes[0], .address = "10.0.0.2:8300" };
 	log_set_level(LOG_L_ERR);
 	ev = ev_new();
 	start(&nodes[0], true);
 	start(&nodes[1], false);
 	add_follower(nodes);
+}
+
+static void
+teardown(struct node nodes[2])
+{
+	for (int i = 0; i < 2; i++) {
+		replica_free(nodes[i].replica);
+		unit_dir_remove(nodes[i].dir);
+	}
+	ev_free(ev);
+}
+
+START_TEST(a_slow_follower_lags_until_it_has_caught_up)
+{
+	struct node nodes[2];
+
+	setup(nodes);
+	nodes[1].slow = true;
 	for (int i = 0; i < NENTRIES; i++)
 		ck_assert_int_eq(replica_propose(nodes[0].replica,
 		    (const uint8_t *)"x", 1, NULL), 0);
@@ -163,12 +209,26 @@ START_TEST(a_slow_follower_lags_until_it_has_caught_up)
 		step(nodes);
 	ck_assert(nodes[1].has_lagged);
 	ck_assert_int_eq(nodes[1].applied, NENTRIES + 1);
-	for (int i = 0; i < 2; i++) {
-		replica_free(nodes[i].replica);
-		unit_dir_remove(nodes[i].dir);
-	}
-	ev_free(ev);
+	teardown(nodes);
 }
 END_TEST
 
-UNIT_MAIN("catalogd_raft_follower", a_slow_follower_lags_until_it_has_caught_up)
+START_TEST(a_follower_tells_its_leader_of_a_long_entry)
+{
+	struct node	nodes[2];
+	uint64_t	stalled;
+
+	setup(nodes);
+	nodes[1].stalls = true;
+	stalled = replica_stalled_ms(nodes[0].replica);
+	ck_assert_int_eq(replica_propose(nodes[0].replica,
+	    (const uint8_t *)"x", 1, NULL), 0);
+	while (nodes[1].applied == 0 || unread_bytes(&nodes[0]) > 0)
+		step(nodes);
+	ck_assert_uint_gt(replica_stalled_ms(nodes[0].replica), stalled);
+	teardown(nodes);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_raft_follower", a_slow_follower_lags_until_it_has_caught_up,
+    a_follower_tells_its_leader_of_a_long_entry)

@@ -66,6 +66,13 @@ packet_free(struct packet *p)
 	free(p->snap);
 }
 
+static bool
+is_lost(const struct sim *s, const struct packet *p)
+{
+	return !p->arrived && (s->side[p->from] != s->side[p->to] ||
+	    (s->conf.ordered && p->link != s->link[p->from][p->to]));
+}
+
 static void
 deliver(struct sim *s, struct packet *p)
 {
@@ -74,9 +81,7 @@ deliver(struct sim *s, struct packet *p)
 	const char *why;
 	size_t kept;
 
-	if (!n->up || s->now < n->paused_until ||
-	    s->side[p->from] != s->side[p->to] ||
-	    (s->conf.ordered && p->link != s->link[p->from][p->to]))
+	if (!n->up || s->now < n->paused_until || is_lost(s, p))
 		return;
 	if (p->snap != NULL) {
 		node_install_begin(n, p);
@@ -90,6 +95,7 @@ deliver(struct sim *s, struct packet *p)
 	if (s->mute_term != 0 && m.n > 0 &&
 	    m.entry[m.n - 1].term == s->mute_term)
 		m.n = 0;
+	sim_stall_received(n, &m);
 	rcore_receive(n->c, s->now, sim_node_id(p->from), &m);
 	m.n = kept;
 	peer_msg_clear(&m);
@@ -113,6 +119,11 @@ network_run(struct sim *s)
 		if (best == s->npackets)
 			return;
 		p = s->packet[best];
+		if (s->node[p.to].stalled_until != 0 && !is_lost(s, &p)) {
+			s->packet[best].arrived = true;
+			s->packet[best].at = s->node[p.to].stalled_until;
+			continue;
+		}
 		s->packet[best] = s->packet[--s->npackets];
 		deliver(s, &p);
 		packet_free(&p);
@@ -189,8 +200,8 @@ change_membership(struct node *n)
 	free(p);
 }
 
-static void
-confirm(struct node *n)
+void
+sim_confirm(struct node *n)
 {
 	if (n->confirm_number != 0 || !rcore_established(n->c))
 		return;
@@ -218,7 +229,7 @@ leader_events(struct node *n)
 	if (!s->quiet && sim_chance(s, 4))
 		sim_propose(n);
 	if (sim_chance(s, 100))
-		confirm(n);
+		sim_confirm(n);
 	if (s->conf.membership && s->conf.faults && sim_chance(s, 400))
 		change_membership(n);
 	if (s->conf.faults && sim_chance(s, 3000))
@@ -286,8 +297,7 @@ check_node(struct node *n)
 		n->confirm_number = 0;
 	else if (rcore_confirmed(n->c) >= n->confirm_number) {
 		if (n->applied < n->confirm_floor)
-			sim_broken(s, "a confirmed leader lacks what was "
-			    "acknowledged");
+			sim_broken(s, SIM_STALE_LEADER);
 		s->res->confirms++;
 		n->confirm_number = 0;
 	}
@@ -327,10 +337,13 @@ sim_step(struct sim *s)
 	unsigned i;
 
 	s->now++;
+	for (i = 0; i < s->conf.servers; i++)
+		sim_stall_run(&s->node[i]);
 	network_run(s);
 	sim_reads_run(s);
 	for (i = 0; i < s->conf.servers; i++) {
-		if (s->now < s->node[i].paused_until)
+		if (s->now < s->node[i].paused_until ||
+		    s->node[i].stalled_until != 0)
 			continue;
 		if (s->node[i].up)
 			node_turn(&s->node[i]);
@@ -510,6 +523,7 @@ sim_run(const struct sim_conf *conf, struct sim_result *res)
 	while (res->broken == NULL && s->now < limit)
 		sim_step(s);
 	s->conf.faults = false;
+	s->conf.long_entries = 0;
 	memset(s->side, 0, sizeof(s->side));
 	if (!conf->membership)
 		commit_without_a_minority(s);

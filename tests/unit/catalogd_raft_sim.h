@@ -27,6 +27,17 @@ enum read_bug {
 };
 #define SIM_STALE_READ "a forwarded read is stale"
 
+/* Planted bugs in the heartbeats that a server sends during a long entry. */
+enum pulse_bug {
+	PULSE_BUG_NONE,
+	PULSE_BUG_SILENT,	/* It sends none. */
+	PULSE_BUG_CLOCK,	/* Its timeouts run while it cannot receive. */
+	PULSE_BUG_ACK,		/* A follower's names its last entry. */
+	PULSE_BUG_CONFIRM	/* The leader takes one for a confirmation. */
+};
+#define SIM_NOT_DURABLE "an entry was applied before a quorum had stored it"
+#define SIM_STALE_LEADER "a confirmed leader lacks what was acknowledged"
+
 struct sim_conf {
 	uint64_t	 seed;
 	unsigned	 servers;	/* there are */
@@ -42,13 +53,16 @@ struct sim_conf {
 	/* A leader that commits by counting, whatever the term: likewise. */
 	bool		 counts;
 	enum read_bug	 read_bug;
+	unsigned	 long_entries;	/* one in so many; 0: none */
+	enum pulse_bug	 pulse_bug;
 };
 
 struct sim_result {
 	const char	*broken;	/* NULL, or the invariant */
 	uint64_t	 broken_ms;
 	uint64_t	 entries, acked, elections, crashes, installs,
-			 changes, confirms, witnessed;
+			 changes, confirms, witnessed, stalls;
+	uint64_t	 timeouts;	/* A stall ended with no leader. */
 };
 
 void sim_run(const struct sim_conf *, struct sim_result *);

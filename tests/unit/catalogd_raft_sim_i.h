@@ -47,6 +47,7 @@ struct packet {
 	uint64_t at, seq;
 	int	 from, to;
 	uint64_t link;		/* of the connection it is on */
+	bool	 arrived;	/* It waits for a stalled server. */
 	uint8_t	*p;
 	size_t	 n;
 	struct snap *snap;	/* instead */
@@ -66,6 +67,7 @@ struct node {
 	struct sim *sim;
 	int	 i;
 	bool	 up;
+	bool	 started;	/* It has replayed its log. */
 	uint64_t down_until;
 	uint64_t paused_until;	/* It has no timers and hears no Raft. */
 	struct rcore *c;
@@ -84,6 +86,9 @@ struct node {
 	struct snap *install;	/* being written until install_at */
 	uint64_t install_at;
 	uint64_t resume_at;	/* applying is paused until then; 0: not */
+	uint64_t stalled_at, pulsed_at;
+	uint64_t stalled_until;	/* 0: It applies no long entry. */
+	bool	 pulsing;
 	uint64_t confirm_number, confirm_floor;
 	struct witness witness;	/* the last one that it sent */
 	bool	 want_snapshot;
@@ -120,6 +125,7 @@ void sim_broken(struct sim *, const char *why);	/* the first one counts */
 bool sim_chance(struct sim *, uint32_t one_in);
 uint64_t sim_node_id(int i);
 void sim_propose(struct node *);
+void sim_confirm(struct node *);
 /* NULL: lost, as soon as it is sent. */
 struct packet *sim_packet_add(struct sim *, int from, int to);
 
@@ -128,6 +134,15 @@ void sim_read_begin(struct node *sender, struct sim_read *);
 /* Returns true if the receiver responds without asking the voters. */
 bool sim_read_end(struct node *receiver, const struct sim_read *);
 void sim_reads_run(struct sim *);		/* a millisecond */
+
+/* catalogd_raft_sim_stalls.c */
+void sim_stall(struct node *, uint64_t ms);
+/* Stalls the server if the entry with that hash is a long one. */
+void sim_stall_applied(struct node *, uint64_t hash);
+void sim_stall_run(struct node *);		/* a millisecond */
+/* These plant the bugs in a message. */
+void sim_stall_sent(const struct node *, struct peer_msg *);
+void sim_stall_received(const struct node *, struct peer_msg *);
 
 /* catalogd_raft_sim_node.c */
 void node_start(struct node *);

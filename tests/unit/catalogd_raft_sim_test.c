@@ -39,6 +39,7 @@ run_seeds(struct sim_conf c, unsigned n)
 		sum.changes += r.changes;
 		sum.confirms += r.confirms;
 		sum.witnessed += r.witnessed;
+		sum.stalls += r.stalls;
 	}
 	if (getenv("RAFT_SIM_SEEDS") != NULL)
 		printf("# %u servers, %u runs: %llu entries, %llu acked, %llu "
@@ -57,6 +58,7 @@ run_seeds(struct sim_conf c, unsigned n)
 	ck_assert_uint_gt(sum.elections, n);
 	ck_assert_uint_gt(sum.crashes, n);
 	ck_assert_uint_gt(sum.confirms, n);
+	ck_assert(c.long_entries == 0 || sum.stalls > n);
 	/* Two servers are no quorum of five. */
 	if (c.first == 5)
 		ck_assert_uint_eq(sum.witnessed, 0);
@@ -348,6 +350,135 @@ START_TEST(deposed_leader_accepts_no_witness)
 }
 END_TEST
 
+/* ---- long entries ---- */
+
+static const struct sim_conf with_long_entries = { .servers = 3, .first = 3,
+    .ms = 10000, .ordered = true, .faults = true, .long_entries = 100 };
+
+START_TEST(servers_agree_under_faults_during_long_entries)
+{
+	struct sim_conf c = with_long_entries;
+
+	run_seeds(c, seeds(25));
+	c.servers = 5;
+	c.membership = c.pauses = true;
+	run_seeds(c, seeds(15));
+	c.ordered = false;
+	run_seeds(c, seeds(15));
+}
+END_TEST
+
+/* The control, with the seeds of the test above. */
+START_TEST(heartbeat_that_acknowledges_is_found)
+{
+	struct sim_conf c = with_long_entries;
+	struct sim_result r;
+
+	c.pulse_bug = PULSE_BUG_ACK;
+	do {
+		ck_assert_uint_le(++c.seed, 25);
+		sim_run(&c, &r);
+	} while (r.broken == NULL);
+	ck_assert_str_eq(r.broken, SIM_NOT_DURABLE);
+}
+END_TEST
+
+/* Returns the number of further elections and of timeouts in runs without faults. */
+static uint64_t
+elections_by_long_entries(enum pulse_bug bug)
+{
+	struct sim_conf c = { .ms = 6000, .ordered = true, .pulse_bug = bug };
+	struct sim_result r;
+	uint64_t elections = 0;
+	struct sim *s;
+
+	for (c.seed = 1; c.seed <= 12; c.seed++) {
+		c.servers = c.first = c.seed % 2 == 0 ? 3 : 5;
+		c.long_entries = c.seed % 3 == 0 ? 1 : 30;
+		s = sim_new(&c, &r);
+		run_ms(s, c.ms);
+		ck_assert_msg(r.broken == NULL, "%s", r.broken);
+		ck_assert_uint_gt(r.stalls, c.servers);
+		elections += r.elections - 1 + r.timeouts;
+		sim_end(s);
+	}
+	return elections;
+}
+
+START_TEST(long_entries_cause_no_election)
+{
+	ck_assert_uint_eq(elections_by_long_entries(PULSE_BUG_NONE), 0);
+	ck_assert_uint_gt(elections_by_long_entries(PULSE_BUG_SILENT), 0);
+	ck_assert_uint_gt(elections_by_long_entries(PULSE_BUG_CLOCK), 0);
+}
+END_TEST
+
+/* Returns a cluster of three whose leader has committed entries. */
+static struct sim *
+three_with_leader(enum pulse_bug bug, struct sim_result *r, struct node **leader)
+{
+	struct sim_conf c = { .seed = 1, .servers = 3, .first = 3,
+	    .ordered = true, .pulse_bug = bug };
+	struct sim *s = sim_new(&c, r);
+
+	*leader = elected(s, 7, 0);
+	run_ms(s, 200);
+	return s;
+}
+
+START_TEST(series_of_stalls_hides_no_dead_leader)
+{
+	struct sim_result r;
+	struct node *old, *n;
+	struct sim *s = three_with_leader(PULSE_BUG_NONE, &r, &old);
+
+	stop(old);
+	n = &s->node[(old->i + 1) % 3];
+	run_ms(s, 10);
+	for (int i = 0; rcore_leader(n->c) == sim_node_id(old->i); i++) {
+		ck_assert_int_le(i, 2 * ELECTION_MS / (HEARTBEAT_MS / 2));
+		sim_stall(n, 4 * ELECTION_MS);
+		run_ms(s, 4 * ELECTION_MS);
+	}
+	sim_end(s);
+}
+END_TEST
+
+/*
+ * The followers' heartbeats wait in the sockets of a stalled leader.  The
+ * followers then lose it, elect another and commit.  The old leader gets a read
+ * just before it finds those heartbeats.
+ */
+static void
+confirm_after_stall(enum pulse_bug bug, struct sim_result *r)
+{
+	struct node *old;
+	struct sim *s = three_with_leader(bug, r, &old);
+
+	for (int i = 0; i < 3; i++)
+		sim_stall(&s->node[i], i == old->i ? STEP_MS : ELECTION_MS);
+	run_ms(s, ELECTION_MS);
+	(void)elected(s, 7u & ~(1u << old->i), rcore_term(old->c));
+	run_ms(s, old->stalled_until - s->now - 1);
+	ck_assert(rcore_established(old->c) && old->applied < s->acked);
+	old->confirm_number = 0;
+	sim_confirm(old);
+	run_ms(s, 2 * ELECTION_MS);
+	ck_assert(!rcore_established(old->c));
+	sim_end(s);
+}
+
+START_TEST(heartbeats_of_long_entries_confirm_no_read)
+{
+	struct sim_result r;
+
+	confirm_after_stall(PULSE_BUG_NONE, &r);
+	ck_assert_msg(r.broken == NULL, "%s", r.broken);
+	confirm_after_stall(PULSE_BUG_CONFIRM, &r);
+	ck_assert_pstr_eq(r.broken, SIM_STALE_LEADER);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_sim",
     three_servers_agree_over_connections_that_break,
     two_of_three_servers_always_elect_a_leader,
@@ -358,4 +489,9 @@ UNIT_MAIN("catalogd_raft_sim",
     forwarded_reads_are_never_stale,
     each_wrong_use_of_a_witness_causes_a_stale_read,
     entry_of_an_older_term_that_most_have_may_be_replaced,
-    deposed_leader_accepts_no_witness)
+    deposed_leader_accepts_no_witness,
+    servers_agree_under_faults_during_long_entries,
+    heartbeat_that_acknowledges_is_found,
+    long_entries_cause_no_election,
+    series_of_stalls_hides_no_dead_leader,
+    heartbeats_of_long_entries_confirm_no_read)

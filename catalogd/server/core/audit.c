@@ -10,6 +10,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
+#include "common/base/progress.h"
 #include "common/codec/msgpack.h"
 
 #define AUTHOR_FIELD	"DiscoAuthor"
@@ -73,8 +74,10 @@ audit_applied(const struct server *srv, uint64_t index, const uint8_t *entry,
 	if (ch->acl.n == 0 || (author = find_author(entry, len, &n)) == NULL)
 		return;
 	replayed = srv->replica == NULL || !replica_current(srv->replica);
-	for (size_t i = 0; i < ch->acl.n; i++)
+	for (size_t i = 0; i < ch->acl.n; i++) {
+		progress();
 		log_audit("acl: %s by %.*s (index %llu%s)", ch->acl.item[i],
 		    (int)n, (const char *)author, (unsigned long long)index,
 		    replayed ? ", replayed" : "");
+	}
 }
