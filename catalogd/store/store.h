@@ -120,6 +120,7 @@ struct changes {
 	size_t			 ndelays, delays_cap;
 	struct strs		 acl;		/* "role a (ID): deleted" */
 	struct session_vec	 ended;		/* see session_checks_fail() */
+	struct strs		 unsettled;	/* see nodes_settle() */
 	bool			 tombstones;	/* new ones: reap them later */
 	bool			 unwatched;	/* terms need not be reported */
 	const void		*last_instance;	/* whose terms were reported */

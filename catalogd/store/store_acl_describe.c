@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"
 
@@ -64,6 +65,7 @@ acl_describe_steps(const struct store *s, struct changes *ch)
 	struct wbuf		 w;
 
 	for (size_t i = 0; i < s->acl.steps.n; i++) {
+		progress();
 		x = &s->acl.steps.item[i];
 		wb_init(&w, 0);
 		describe_row(&w, x->came != NULL ? x->came : x->gone);

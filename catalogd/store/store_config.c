@@ -8,6 +8,7 @@
 #include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_rule_history.h"
 #include "catalogd/store/store_virtual_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/query/scope.h"
@@ -39,6 +40,7 @@ config_find(const struct store *s, const char *kind, const char *name)
 {
 	struct config_row *row = find_from(s, kind, name);
 
+	progress();
 	return row != NULL && config_is(&row->e, str_or(kind, "")) &&
 	    strcasecmp(str_or(row->e.name, ""), str_or(name, "")) == 0 ?
 	    row : NULL;
@@ -57,6 +59,7 @@ store_config_next(const struct store *s, const char *kind,
 	struct config_row *row = prev == NULL ? find_from(s, kind, "") :
 	    RB_NEXT(config_tree, NULL, (struct config_row *)prev);
 
+	progress();
 	return row != NULL && (kind == NULL || config_is(&row->e, kind)) ?
 	    &row->e : NULL;
 }
@@ -139,6 +142,7 @@ config_insert(struct store *s, struct config_entry *e)
 void
 config_remove(struct store *s, struct config_row *row)
 {
+	progress();
 	row_swap(s, row, NULL);
 	row_free(row);
 }

@@ -14,6 +14,7 @@
 
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/budget.h"
+#include "common/base/progress.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/model/owner.h"
@@ -198,6 +199,7 @@ row_drop(struct history *h, struct past_row *p)
 	struct past_thing	*t = p->thing;
 	struct past_class	*c = class_of(h, t);
 
+	progress();
 	TAILQ_REMOVE(&c->rows, p, entry);
 	RB_REMOVE(past_owned, &c->owned, p);
 	budget_release(c->use, p->owner, row_weight(p));

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_lock_delay.h"
+#include "common/base/progress.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
 
@@ -57,6 +58,7 @@ static void
 put_record(struct wbuf *w, enum record type, struct schema *schema,
     const void *row)
 {
+	progress();
 	wb_u8(w, (uint8_t)type);
 	schema_encode(schema, row, w);
 	if (consumer.fn != NULL) {

@@ -12,6 +12,7 @@
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_use.h"
 #include "catalogd/store/template.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/model/external.h"
 #include "common/model/owner.h"
@@ -120,6 +121,7 @@ static void
 count(struct store_use *u, enum use_change change, const char *owner,
     size_t amount)
 {
+	progress();
 	if (change == USE_CHARGE)
 		limit_add(u->limit, owner, NULL, amount);
 	else

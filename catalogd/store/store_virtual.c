@@ -8,6 +8,7 @@
 #include "catalogd/store/store_config.h"
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_virtual_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/types/virtual.h"
 
@@ -70,6 +71,7 @@ virtual_insert(struct store *s, const char *service, uint32_t offset,
 static void
 remove_row(struct store *s, struct virtual_row *row)
 {
+	progress();
 	RB_REMOVE(virtual_names, &s->virtuals.names, row);
 	RB_REMOVE(virtual_offsets, &s->virtuals.offsets, row);
 	free(row->service);
@@ -254,6 +256,7 @@ retag(struct store *s, uint64_t index, struct service_row *instance,
 	const char		*service = store_mesh_name(&instance->s);
 	struct node_service	 copy;
 
+	progress();
 	if (service == NULL)
 		return;
 	if (store_virtual_enabled(s))

@@ -2,7 +2,9 @@
  * Transactions: all of their operations or none, and in whose words.
  */
 #include <stdio.h>
+#include <time.h>
 
+#include "catalogd/store/store_level.h"
 #include "catalogd/store/store_term.h"
 #include "tests/unit/catalogd_store_unit.h"
 
@@ -410,9 +412,108 @@ START_TEST(node_writes_report_instances_once)
 }
 END_TEST
 
+static void
+count_row(const struct row_ref *row, void *count)
+{
+	(void)row;
+	++*(size_t *)count;
+}
+
+/* Returns how many rows are reported if a node is respelled and moved n times. */
+static size_t
+rows_of_node_writes(size_t n)
+{
+	struct changes ch = { .touched = count_row };
+	struct store_answer a;
+	struct fixture f;
+	struct txn t = { 0 };
+	size_t count = 0;
+	struct wbuf w;
+	char text[16];
+
+	setup(&f);
+	for (int i = 0; i < 20; i++) {
+		snprintf(text, sizeof(text), "s%d", i);
+		put_tagged(&f, text);
+	}
+	for (size_t i = 0; i < n; i++) {
+		op_node(&t, "set", i % 2 == 0 ? "N" : "n", 0);
+		snprintf(text, sizeof(text), "10.0.1.%d", (uint8_t)i);
+		str_set(&t.req.ops.item[i].node->node.address, text);
+	}
+	wb_init(&w, 0);
+	store_entry_txn(&w, &t.req);
+	ch.touched_arg = &count;
+	store_apply(f.s, ++f.index, w.p, w.len, &a, &ch);
+	ck_assert(!a.refused);
+	ck_assert_uint_eq(store_count_with(f.s,
+	    &(struct term){ TERM_ADDRESS, NULL, text }), 20);
+	store_answer_clear(&a);
+	changes_clear(&ch);
+	wb_free(&w);
+	schema_clear(&txn_request_schema, &t.req);
+	teardown(&f);
+	return count;
+}
+
+START_TEST(further_writes_of_a_node_report_no_more_rows)
+{
+	ck_assert_uint_eq(rows_of_node_writes(64), rows_of_node_writes(2));
+}
+END_TEST
+
+/* Returns the CPU time for ending many sessions of a node with many checks. */
+static clock_t
+cost_of_ending_sessions(const char *followed)
+{
+	struct register_request r = node_request("", "n", "10.0.0.1");
+	struct health_check *c = with_check(&r, "follower", NULL, "passing");
+	struct fixture f;
+	struct session x;
+	struct wbuf w;
+	clock_t cost;
+	char id[40];
+
+	setup(&f);
+	wb_init(&w, 0);
+	store_entry_level(&w,
+	    &(struct level_state){ .level = LEVEL_SESSION_CHECKS });
+	apply(&f, &w);
+	c->type = xstrdup("session");
+	c->definition.session_name = xstrdup(followed);
+	(void)with_check(&r, "alive", NULL, "passing");
+	put(&f, &r);
+	for (int i = 0; i < 5000; i++) {
+		snprintf(id, sizeof(id), "%.24s%012d", S1, i);
+		x = of_session(id, "n", "alive", NULL);
+		x.name = xstrdup("job");
+		session_op(&f, "create", &x);
+	}
+	for (int i = 0; i < 5000; i++) {
+		snprintf(id, sizeof(id), "c%d", i);
+		put_check(&f, "n", id, NULL, "passing");
+	}
+	cost = clock();
+	put_check(&f, "n", "alive", NULL, "critical");
+	cost = clock() - cost;
+	ck_assert_str_eq(store_check(f.s, "n", "follower")->status,
+	    followed != NULL ? "critical" : "passing");
+	teardown(&f);
+	return cost;
+}
+
+START_TEST(check_that_follows_a_session_adds_little_to_the_end_of_many)
+{
+	ck_assert_int_lt(cost_of_ending_sessions("job"),
+	    5 * cost_of_ending_sessions(NULL) + CLOCKS_PER_SEC / 50);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_txn", sees_what_it_wrote_itself,
     failure_leaves_everything_as_it_was, keys_fail_in_the_words_of_consul,
     rows_of_the_catalog_compare_their_index, reading_refuses_to_write,
     trial_does_not_copy_stored_contents,
     trial_knows_whether_a_write_changes_a_key,
-    node_writes_report_instances_once)
+    node_writes_report_instances_once,
+    further_writes_of_a_node_report_no_more_rows,
+    check_that_follows_a_session_adds_little_to_the_end_of_many)
