@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/store/store_acl_hash.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"
@@ -428,7 +430,38 @@ START_TEST(a_local_token_is_deleted_without_replication)
 }
 END_TEST
 
+#define LOST_DENY(name, prefix) "{\"Policy\":{\"ID\":\"" ACCESSOR "\","	\
+    "\"Name\":\"" name "\",\"Rules\":\"keys " prefix " {policy=\\\"deny\\\"}\"}}"
+
+/* Earlier versions have stored such policies. */
+START_TEST(a_stored_policy_with_a_lost_deny_is_renamed_and_replicated)
+{
+	struct acl_policy	 old = {
+		.id = S(ACCESSOR), .name = S("old"),
+		.rules = S("keys a {policy=\"deny\"}")
+	};
+	struct acl_policies_set	 e = { .policies = { &old, 1, true } };
+	struct wbuf		 w = { 0 };
+	struct pair		 p;
+
+	pair_start(&p, true);
+	acl_policy_hash(&old);
+	store_entry_acl(&w, ENTRY_ACL_POLICIES, &acl_policies_set_schema, &e);
+	server_propose(p.one.w.srv, &w);
+	stage_start(&p.two);
+	until(&p, &POLICY_LIST, "\"Name\":\"old\"", true);
+	say(&p.one, &POLICY_SET, LOST_DENY("old", "b"));
+	ck_has(&p.one, "would have no effect");
+	say(&p.one, &POLICY_SET, LOST_DENY("new", "a"));
+	until(&p, &POLICY_LIST, "\"Name\":\"new\"", true);
+	free(old.hash.p);
+	wb_free(&w);
+	pair_clear(&p);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_acl_replicate",
+    a_stored_policy_with_a_lost_deny_is_renamed_and_replicated,
     an_edit_that_keeps_the_hash_is_replicated,
     a_token_never_arrives_before_its_policy,
     a_local_token_is_deleted_without_replication,
