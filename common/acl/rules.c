@@ -590,7 +590,7 @@ check_names(struct unknown *u, const struct text_node *m,
 			check_fields(u, k, rule);
 }
 
-/* Returns the quoted names, which the caller frees, or NULL if there are none. */
+/* Returns the quoted names, which the caller frees, or NULL. */
 static char *
 unknown_names(const char *text, enum acl_syntax syntax, bool only_denials)
 {

@@ -449,7 +449,7 @@ acl_token_set_write(struct server *srv, void *arg, struct wbuf *entry,
 
 /*
  * A token that another datacenter knows as well is the primary's, and so is one
- * that is not here: that one may be there.  Only the leader can tell.
+ * that is not here: that one may be there.  Only the leader knows that.
  */
 static bool
 enter_token(struct server *srv, void *arg, const char *accessor, bool here,

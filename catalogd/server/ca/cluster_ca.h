@@ -23,7 +23,7 @@ bool server_ca_certs(const struct server *, struct secure_certs *);
  * supplied the root, or if it cannot be rotated.
  */
 char *ca_generated_root(const struct server *);
-/* Returns true if every host has a certificate from the catalog's active root. */
+/* Returns true if every host has a certificate from the active root. */
 bool ca_hosts_are_current(const struct server *);
 /*
  * Copies the CA from a backup's store, and its ID unless the state has one.  It
