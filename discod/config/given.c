@@ -166,8 +166,6 @@ given_read_pem(const struct config_env *env, enum key key, const char *path,
 	pem = &env->given->pem[key];
 	if (str_equal(pem->path, path))
 		return xstrdup(pem->text);
-	/* renamed.c may have tried another value of the key. */
-	pem_clear(pem);
 	if (used == NULL) {
 		if ((pem->text = read_text(key, path, why, size)) == NULL)
 			return NULL;

@@ -29,8 +29,6 @@ renamed_rank(enum key key, struct value *v, struct value *earlier)
 
 	value_free(earlier->ignored);
 	earlier->ignored = NULL;
-	earlier->last_in_file = false;
-	v->last_in_file = true;
 	v->ignored = earlier;
 	if (v->later_name != later_name_wins)
 		exchange(v);
@@ -50,70 +48,6 @@ static bool
 has_conflict(const struct value *v)
 {
 	return v->ignored != NULL && !value_equal(v, v->ignored);
-}
-
-/* Returns the first error that the values would cause, or NULL.  Free it. */
-static char *
-build_error(const struct config *c, const struct config_env *env)
-{
-	struct config	 trial = { .values = c->values, .secured = c->secured,
-			    .has_kept = c->has_kept, .starting = c->starting };
-	struct problems	 p = { 0 };
-	struct defs	 none = { 0 };
-	char		*error;
-
-	schema_copy(&kept_config_schema, &trial.kept, &c->kept);
-	config_build(c->values, &none, env, &trial, &p);
-	error = p.line.n > 0 ? xstrdup(p.line.item[0]) : NULL;
-	trial.values = NULL;
-	config_clear(&trial);
-	defs_clear(&none);
-	strs_clear(&p.line);
-	return error;
-}
-
-static bool
-builds(const struct config *c, const struct config_env *env)
-{
-	char	*error = build_error(c, env);
-	bool	 ok = error == NULL;
-
-	free(error);
-	return ok;
-}
-
-static bool
-may_fall_back(const struct value *v, enum key key, const struct config *running)
-{
-	return has_conflict(v) && v->ignored->last_in_file && (running == NULL ||
-	    value_equal(v->ignored, &running->values->v[key]));
-}
-
-/*
- * Starts from the values that are last in their files, and gives each key its
- * preferred value if that causes no error.  Otherwise it sets the key's error.
- */
-static void
-fall_back(struct config *c, const struct config_env *env, char *errors[KEY_MAX])
-{
-	struct value	*v = c->values->v;
-	enum key	 keys[KEY_MAX];
-	size_t		 n = 0;
-	bool		 helps;
-
-	for (enum key key = 0; key < KEY_MAX; key++)
-		if (may_fall_back(&v[key], key, env->running))
-			keys[n++] = key;
-	if (n == 0 || builds(c, env))
-		return;
-	for (size_t i = 0; i < n; i++)
-		exchange(&v[keys[i]]);
-	helps = builds(c, env);
-	for (size_t i = 0; i < n; i++) {
-		exchange(&v[keys[i]]);
-		if (helps && (errors[keys[i]] = build_error(c, env)) != NULL)
-			exchange(&v[keys[i]]);
-	}
 }
 
 static void __attribute__((format(printf, 3, 4)))
@@ -164,25 +98,16 @@ report_exemptions(struct config *c)
 }
 
 void
-renamed_settle(struct config *c, const struct config_env *env)
+renamed_report(struct config *c)
 {
-	char	*errors[KEY_MAX] = { 0 };
-
-	fall_back(c, env, errors);
 	for (enum key key = 0; key < KEY_MAX; key++) {
 		const struct value	*v = &c->values->v[key];
 
-		if (errors[key] != NULL)
-			report_ignored(c, v->ignored->where, "%s is ignored in "
-			    "favor of %s, because the agent could not start "
-			    "with it: %s", name_of(key, v->ignored),
-			    name_of(key, v), errors[key]);
-		else if (has_conflict(v))
+		if (has_conflict(v))
 			report_ignored(c, v->ignored->where, "%s is ignored, "
 			    "because %s has another value at %s; remove one of "
 			    "them", name_of(key, v->ignored), name_of(key, v),
 			    v->where);
-		free(errors[key]);
 	}
 	report_exemptions(c);
 }

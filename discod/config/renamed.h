@@ -16,12 +16,8 @@ void renamed_rank(enum key, struct value *v, struct value *earlier);
 
 /*
  * Warns of each ignored name, and maps its place to that warning in the
- * configuration's member ignored.  Call it just before config_build().
- *
- * Up to disco 1.0.0 the last name in a file won.  If only that value lets the
- * agent start, it stays in effect with a warning.  A reload never changes a key
- * to such a value.
+ * configuration's member ignored.
  */
-void renamed_settle(struct config *, const struct config_env *);
+void renamed_report(struct config *);
 
 #endif

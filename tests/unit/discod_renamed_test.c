@@ -48,7 +48,7 @@ static const struct pair {
 	{ { "ui", "ui_config.enabled" }, NEW, BOOLS }
 };
 
-enum { BOTH, PREFERRED, LAST, FILES };
+enum { BOTH, PREFERRED, FILES };
 
 struct draw {
 	struct wbuf	 text[FILES];
@@ -57,7 +57,7 @@ struct draw {
 
 /* Loads the texts as files.  Missing certificates count as present. */
 static void
-load(struct got *g, const struct config *running, const char *const *texts)
+load(struct got *g, const char *const *texts)
 {
 	struct config_env	env = env_default();
 	struct defs		d = { 0 };
@@ -65,7 +65,6 @@ load(struct got *g, const struct config *running, const char *const *texts)
 
 	memset(g, 0, sizeof(*g));
 	env.validate = true;
-	env.running = running;
 	values_init(&g->v, false);
 	for (; *texts != NULL; texts++) {
 		struct json *j = json_parse(*texts, strlen(*texts), err,
@@ -77,7 +76,7 @@ load(struct got *g, const struct config *running, const char *const *texts)
 	}
 	ck_assert_uint_eq(g->p.line.n, 0);
 	g->c.values = &g->v;
-	renamed_settle(&g->c, &env);
+	renamed_report(&g->c);
 	config_build(&g->v, &d, &env, &g->c, &g->p);
 	g->c.values = NULL;
 	defs_clear(&d);
@@ -86,7 +85,7 @@ load(struct got *g, const struct config *running, const char *const *texts)
 static void
 load_one(struct got *g, const char *text)
 {
-	load(g, NULL, (const char *const[]){ text, NULL });
+	load(g, (const char *const[]){ text, NULL });
 }
 
 /* Adds a member to an object, with a nested object for each dot. */
@@ -134,7 +133,6 @@ draw_files(struct rng *rng, struct draw *d)
 		if (both)
 			add(&d->text[BOTH], p, !last, value);
 		add(&d->text[BOTH], p, last, value);
-		add(&d->text[LAST], p, last, value);
 		add(&d->text[PREFERRED], p, both ? p->preferred : last, value);
 	}
 	for (size_t i = 0; i < FILES; i++)
@@ -170,10 +168,10 @@ assert_follows_ranking(const struct draw *d, const struct got g[FILES],
 	}
 }
 
-START_TEST(the_preferred_name_wins_in_either_order_and_no_start_fails)
+START_TEST(the_preferred_name_wins_in_either_order)
 {
 	struct rng	rng;
-	unsigned	ranked = 0, rescued = 0;
+	unsigned	ranked = 0, refused = 0;
 
 	rng_seed(&rng, strtoull(str_or(getenv("SEED"), "1"), NULL, 10));
 	for (unsigned n = 0; n < DRAWS; n++) {
@@ -184,17 +182,14 @@ START_TEST(the_preferred_name_wins_in_either_order_and_no_start_fails)
 		draw_files(&rng, &d);
 		for (size_t i = 0; i < FILES; i++)
 			load_one(&g[i], text[i] = wb_detach_str(&d.text[i]));
-		ck_assert_msg((g[BOTH].p.line.n == 0) == (g[LAST].p.line.n == 0 ||
-		    g[PREFERRED].p.line.n == 0), "the start: %s", text[BOTH]);
+		ck_assert_msg((g[BOTH].p.line.n == 0) ==
+		    (g[PREFERRED].p.line.n == 0), "the start: %s", text[BOTH]);
 		ck_assert(!any_line(&g[BOTH].c.warnings, "s3cret"));
 		if (g[PREFERRED].p.line.n == 0) {
 			assert_follows_ranking(&d, g, text[BOTH]);
 			ranked++;
-		} else if (g[LAST].p.line.n == 0) {
-			ck_assert(any_line(&g[BOTH].c.warnings,
-			    "could not start with it"));
-			rescued++;
-		}
+		} else
+			refused++;
 		for (size_t i = 0; i < FILES; i++) {
 			got_clear(&g[i]);
 			free(text[i]);
@@ -202,7 +197,7 @@ START_TEST(the_preferred_name_wins_in_either_order_and_no_start_fails)
 		free(g);
 	}
 	ck_assert_uint_gt(ranked, DRAWS / 20);
-	ck_assert_uint_gt(rescued, 0);
+	ck_assert_uint_gt(refused, 0);
 }
 END_TEST
 
@@ -220,7 +215,7 @@ START_TEST(a_later_file_wins_by_either_name)
 {
 	struct got	g;
 
-	load(&g, NULL, (const char *const[]){
+	load(&g, (const char *const[]){
 	    "{" BASE ", " CERTS ", \"verify_incoming\": false, " BLOCK "}",
 	    "{\"verify_incoming\": false}", NULL });
 	ck_assert(!g.c.http.tls.verify_incoming);
@@ -229,33 +224,12 @@ START_TEST(a_later_file_wins_by_either_name)
 }
 END_TEST
 
-START_TEST(a_faulty_key_of_the_block_does_not_disable_the_others)
+START_TEST(a_missing_ca_does_not_turn_verification_off)
 {
 	struct got	g;
 
-	load_one(&g, "{" BASE ", \"tls\": {\"defaults\": {\"verify_incoming\": "
-	    "true, \"tls_min_version\": \"none\"}}, " CERTS ", "
-	    "\"tls_min_version\": \"tls13\", \"verify_incoming\": false}");
-	ck_assert_uint_eq(g.p.line.n, 0);
-	ck_assert(g.c.http.tls.verify_incoming);
-	ck_assert_str_eq(g.c.http.tls.min_version, "tls13");
-	ck_assert(is_named_as_ignored(&g, "tls.defaults.tls_min_version"));
-	got_clear(&g);
-}
-END_TEST
-
-START_TEST(a_reload_does_not_fall_back_to_the_ignored_value)
-{
-	struct got	running, g;
-
-	load_one(&running, "{" BASE ", " CERTS ", " BLOCK
-	    ", \"verify_incoming\": false}");
-	running.c.values = &running.v;
-	load(&g, &running.c, (const char *const[]){
-	    "{" BASE ", " BLOCK ", \"verify_incoming\": false}", NULL });
+	load_one(&g, "{" BASE ", " BLOCK ", \"verify_incoming\": false}");
 	ck_assert(any_line(&g.p.line, "requires a CA certificate"));
-	running.c.values = NULL;
-	got_clear(&running);
 	got_clear(&g);
 }
 END_TEST
@@ -303,8 +277,7 @@ START_TEST(https_can_be_exempt_from_version_1_12)
 END_TEST
 
 UNIT_MAIN("discod_renamed",
-    the_preferred_name_wins_in_either_order_and_no_start_fails,
+    the_preferred_name_wins_in_either_order,
     the_draws_cover_every_later_name, a_later_file_wins_by_either_name,
-    a_faulty_key_of_the_block_does_not_disable_the_others,
-    a_reload_does_not_fall_back_to_the_ignored_value,
+    a_missing_ca_does_not_turn_verification_off,
     https_can_be_exempt_from_version_1_12)
