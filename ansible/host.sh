@@ -4,7 +4,7 @@
 set -u
 
 config=/etc/disco/ansible.json
-staged=/etc/disco/.ansible-staged.json	# the agent reads no hidden file
+staged=/etc/disco/.ansible-staged.json	# the agent skips Ansible's hidden files
 fallback=/etc/disco/.ansible-fallback.json	# exists until a change has started
 creating=/var/lib/disco/ansible-creating	# exists until the cluster is finished
 credentials=/var/lib/disco/secure/state.json

@@ -49,6 +49,10 @@ founding_configure(struct parent *p)
 
 	if (!a->server || a->read_replica || a->dev || standby_has_log(p))
 		return;
+	if (p->cfg.bootstrap_error != NULL) {
+		a->bootstrap_expect = 0;
+		return;
+	}
 	if (p->cfg.restore != NULL) {
 		/* With these values, catalogd asks the other servers first. */
 		if (p->servers_seen) {

@@ -16,6 +16,7 @@
 #include "discod/next_start.h"
 #include "discod/phase_reload.h"
 #include "discod/programs.h"
+#include "discod/record_store.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
 #include "discod/sd_notify.h"
@@ -114,6 +115,7 @@ adopt(struct parent *p, struct config *cfg, bool requested)
 	cfg->catalog.reloads = p->cfg.catalog.reloads + requested;
 	config_clear(&p->cfg);
 	p->cfg = *cfg;
+	record_store_update(p);
 	standby_configure(p);
 	founding_configure(p);
 	log_set_level(monitor_level(p));
@@ -128,9 +130,23 @@ adopt(struct parent *p, struct config *cfg, bool requested)
 	kids_start(p);
 }
 
+/* A key that the operator has changed back is reported again next time. */
+static void
+forget_reverted(struct parent *p)
+{
+	struct strs	pending = { 0 };
+
+	for (size_t i = 0; i < p->cfg.stricter.n; i++)
+		if (strs_has(&p->stricter_reported, p->cfg.stricter.item[i]))
+			strs_add(&pending, p->cfg.stricter.item[i]);
+	strs_clear(&p->stricter_reported);
+	p->stricter_reported = pending;
+}
+
 static void
 note_files_read(struct parent *p, bool requested)
 {
+	forget_reverted(p);
 	next_start_loaded(p, requested, NULL);
 	auto_reload_update(p->auto_reload);
 }
@@ -202,21 +218,38 @@ suite_reload(struct parent *p, bool requested, char *err, size_t errlen)
 	return 0;
 }
 
+/* Adds the stricter keys of which no caller has learnt yet. */
+static void
+take_unreported(struct parent *p, struct strs *keys)
+{
+	for (size_t i = 0; i < p->cfg.stricter.n; i++) {
+		const char *key = p->cfg.stricter.item[i];
+
+		if (strs_has(&p->stricter_reported, key))
+			continue;
+		strs_add(keys, key);
+		strs_add(&p->stricter_reported, key);
+	}
+}
+
 /* Once, with its outcome for each call. */
 static void
 reload_for(struct parent *p, struct ipc *l, const uint32_t *id, size_t n)
 {
 	char			err[1024];
 	int			rc = suite_reload(p, true, err, sizeof(err));
-	struct reload_result	result = { p->cfg.need_restart };
+	struct reload_result	result = { .need_restart = p->cfg.need_restart };
 	size_t			i;
 
+	if (rc == 0 && n > 0 && l != NULL)
+		take_unreported(p, &result.stricter);
 	for (i = 0; i < n && l != NULL; i++)
 		if (rc == -1)
 			call_error(l, id[i], "%s", err);
 		else
 			call_answer_schema(l, id[i], &reload_result_schema,
 			    &result);
+	strs_clear(&result.stricter);
 }
 
 void

@@ -324,24 +324,15 @@ hcl_parse(const char *text, size_t len, char *err, size_t errlen)
 /* ---- lists ---- */
 
 bool
-hcl_unjoin(struct json *j)
+hcl_is_joined(const struct json *j)
 {
-	struct json	*c;
-	size_t		 n = 0, keep = j->len == EMPTY_PART ? 0 : j->len;
-	bool		 changed = false;
+	size_t	 n = 0;
 
-	for (c = j->child; c != NULL && j->len > 0; c = c->next)
+	if (j->type != JSON_ARRAY || j->len == 0)
+		return false;
+	for (const struct json *c = j->child; c != NULL; c = c->next)
 		n++;
-	for (; n > keep; n--, changed = true) {
-		c = j->child;
-		if ((j->child = c->next) == NULL)
-			j->last = NULL;
-		c->next = NULL;
-		json_free(c);
-	}
-	for (c = j->child; c != NULL; c = c->next)
-		changed |= hcl_unjoin(c);
-	return changed;
+	return n > (j->len == EMPTY_PART ? 0 : j->len);
 }
 
 static void

@@ -28,7 +28,7 @@ struct json *hcl_parse(const char *text, size_t len, char *err, size_t errlen);
 void hcl_as_lists(struct json *, const char *const *paths);
 /* Those of Consul's configuration. */
 extern const char *const hcl_config_lists[];
-/* Keeps the last part of each joined list.  Returns true if it frees an item. */
-bool hcl_unjoin(struct json *);
+/* Returns true for a list that has items from before its last part. */
+bool hcl_is_joined(const struct json *);
 
 #endif

@@ -37,6 +37,37 @@ write_whole(struct json *j)
 	json_set_str(j, text);
 }
 
+bool
+loose_has_parts(const struct json *j)
+{
+	if (j->type != JSON_ARRAY || j->len != 1 || j->child == j->last)
+		return false;
+	for (j = j->child; j != NULL; j = j->next)
+		if (j->type != JSON_OBJECT)
+			return false;
+	return true;
+}
+
+/* Moves the members of all parts into the first, and frees the others. */
+static void
+merge_parts(struct json *j)
+{
+	struct json	*all = j->child, *part;
+
+	while ((part = all->next) != NULL) {
+		if (all->child == NULL)
+			all->child = part->child;
+		else
+			all->last->next = part->child;
+		if (part->child != NULL)
+			all->last = part->last;
+		all->next = part->next;
+		part->child = part->last = part->next = NULL;
+		json_free(part);
+	}
+	j->last = all;
+}
+
 /* Undoes the joining of a repeated key whose last part is one item: hcl.h. */
 static void
 keep_last_part(struct json *j)
@@ -55,6 +86,8 @@ keep_last_part(struct json *j)
 void
 loose_value(struct json *j, enum json_type wanted)
 {
+	if (wanted == JSON_OBJECT && loose_has_parts(j))
+		merge_parts(j);
 	if (wanted != JSON_ARRAY) {
 		keep_last_part(j);
 		json_only(j);

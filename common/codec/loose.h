@@ -12,9 +12,15 @@
 #include "common/codec/json.h"
 
 /*
- * Unless a list is wanted, a list of one item becomes that item, and replaces
- * an earlier setting in the same HCL text.  A whole number such as 8080.0 or
- * 8e3 is written in digits.  See also json_retype().
+ * Returns true for the parts of a block that an HCL text repeats as a list of
+ * one, as in "a = [{...}] a = [{...}]".
+ */
+bool loose_has_parts(const struct json *);
+/*
+ * Unless a list is wanted, a list of one item becomes that item.  The parts of a
+ * repeated block become one object, and any other value replaces an earlier one
+ * in the same HCL text.  A whole number such as 8080.0 or 8e3 is written in
+ * digits.  See also json_retype().
  */
 void loose_value(struct json *, enum json_type wanted);
 /*

@@ -18,6 +18,11 @@
 /* Far above any real one; a device given by mistake must not fill memory. */
 #define CONFIG_FILE_MAX (16u << 20)
 
+#define BLANK		" \t\r\n"
+
+/* The texts of pipes.  A start loads several times, and a pipe gives one. */
+static struct strmap piped;
+
 static bool
 has_suffix(const char *name, const char *suffix, bool any_case)
 {
@@ -39,7 +44,7 @@ parse(const char *text, size_t len, enum syntax syntax, char *err,
 			hcl_as_lists(tree, hcl_config_lists);
 		return tree;
 	}
-	if (strspn(text, " \t\r\n") == len)	/* an empty file says nothing */
+	if (strspn(text, BLANK) == len)	/* an empty file says nothing */
 		return json_parse("{}", 2, err, errlen);
 	return json_parse(text, len, err, errlen);
 }
@@ -66,53 +71,98 @@ sources_drop(struct sources *s, size_t i)
 	memmove(&s->item[i], &s->item[i + 1], (s->n - i) * sizeof(*s->item));
 }
 
-static void
-add_file(struct sources *s, const char *path, struct json *tree)
+void
+sources_settle(struct sources *s)
 {
-	struct source *src;
 	struct stat st;
-	size_t i;
 
-	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode)) {
-		add(s, path, tree);
+	for (size_t i = s->n; i-- > 0;) {
+		struct source *src = &s->item[i];
+		bool drop = src->tree == NULL;
+
+		if (!drop && *src->file == '/' && stat(src->file, &st) == 0 &&
+		    S_ISREG(st.st_mode)) {
+			src->dev = st.st_dev;
+			src->ino = st.st_ino;
+		}
+		for (size_t j = i + 1; src->ino != 0 && j < s->n; j++)
+			drop |= s->item[j].ino == src->ino &&
+			    s->item[j].dev == src->dev;
+		if (drop)
+			sources_drop(s, i);
+	}
+}
+
+/* discod closes the descriptors that it was given when it detaches. */
+static bool
+is_pipe(const char *path)
+{
+	struct stat st;
+
+	return strcmp(path, "/dev/stdin") == 0 ||
+	    strncmp(path, "/dev/fd/", 8) == 0 ||
+	    (stat(path, &st) == 0 && S_ISFIFO(st.st_mode));
+}
+
+/* A FIFO with a usual name can have a writer that serves each reload. */
+static char *
+read_text(const char *path, size_t *len, unsigned *odd)
+{
+	char *text = xstrdup(strmap_get(&piped, path));
+
+	if (text != NULL) {
+		*len = strlen(text);
+		*odd = 0;
+	} else if ((text = text_read(path, CONFIG_FILE_MAX, len, odd)) != NULL &&
+	    is_pipe(path) && strlen(text) == *len &&
+	    !has_suffix(path, ".json", true) && !has_suffix(path, ".hcl", true))
+		strmap_put(&piped, path, text);
+	return text;
+}
+
+void
+sources_load(struct sources *s, struct source *src, struct strs *warnings,
+    struct problems *p)
+{
+	const char *path = src->file;
+	char err[256], *text;
+	size_t len;
+	unsigned odd;
+	bool braced;
+
+	if ((text = read_text(path, &len, &odd)) == NULL) {
+		problem(p, path, "cannot read the file: %s",
+		    text_strerror(errno));
 		return;
 	}
-	for (i = 0; i < s->n; i++)
-		if (s->item[i].ino == st.st_ino && s->item[i].dev == st.st_dev) {
-			sources_drop(s, i);
-			break;
-		}
-	src = add(s, path, tree);
-	src->dev = st.st_dev;
-	src->ino = st.st_ino;
+	braced = text[strspn(text, BLANK)] == '{';
+	if (src->syntax == SYNTAX_BY_NAME)
+		src->syntax = braced ? SYNTAX_JSON : SYNTAX_HCL;
+	if (odd > 0)
+		warning(warnings, path, "line %u: " TEXT_ODD, odd);
+	if (src->syntax == SYNTAX_HCL && hcl_lone_return(text) > 0)
+		warning(warnings, path, "line %u: " HCL_LONE_RETURN,
+		    hcl_lone_return(text));
+	src->tree = parse(text, len, src->syntax, err, sizeof(err));
+	free(text);
+	/* A failed template can leave its comments, but "{}" is intended. */
+	if (src->tree == NULL)
+		problem(p, path, "invalid %s: %s%s", src->syntax == SYNTAX_HCL ?
+		    "HCL" : "JSON", err, odd > 0 ? "; " TEXT_ODD : "");
+	else if (src->tree->child == NULL && !braced)
+		strs_add(&s->empty, path);
 }
 
 static void
 read_file(struct sources *s, const char *path, enum syntax syntax,
     struct strs *warnings, struct problems *p)
 {
-	char err[256], *text;
-	struct json *tree;
-	size_t len;
-	unsigned odd;
+	struct source *src = add(s, path, NULL);
 
-	if ((text = text_read(path, CONFIG_FILE_MAX, &len, &odd)) == NULL) {
-		problem(p, path, "cannot read the file: %s", text_strerror(errno));
-		return;
-	}
-	if (odd > 0)
-		warning(warnings, path, "line %u: " TEXT_ODD, odd);
-	if (syntax == SYNTAX_HCL && hcl_lone_return(text) > 0)
-		warning(warnings, path, "line %u: " HCL_LONE_RETURN,
-		    hcl_lone_return(text));
-	tree = parse(text, len, syntax, err, sizeof(err));
-	free(text);
-	if (tree == NULL) {
-		problem(p, path, "invalid %s: %s%s", syntax == SYNTAX_HCL ?
-		    "HCL" : "JSON", err, odd > 0 ? "; " TEXT_ODD : "");
-		return;
-	}
-	add_file(s, path, tree);
+	src->syntax = syntax;
+	sources_load(s, src, warnings, p);
+	if (src->tree == NULL)
+		sources_drop(s, s->n - 1);
 }
 
 void
@@ -135,7 +185,7 @@ sources_insert(struct sources *s, size_t at, const char *text,
 }
 
 /*
- * Returns SYNTAX_BY_NAME for a file that is skipped.  The extension may be in
+ * Returns SYNTAX_BY_NAME for another extension.  The extension may be in
  * capitals only if an option names the file, as in Consul.
  */
 static enum syntax
@@ -149,20 +199,82 @@ syntax_of(const char *path, bool named, enum syntax syntax)
 }
 
 static void
-consider(struct sources *s, const char *path, bool named, enum syntax syntax,
-    struct strs *warnings, struct problems *p)
+warn_of_skip(const char *path, struct strs *warnings)
 {
-	if ((syntax = syntax_of(path, named, syntax)) != SYNTAX_BY_NAME)
-		read_file(s, path, syntax, warnings, p);
-	else
-		warning(warnings, NULL, "skipping file %s, extension must be "
-		    ".hcl or .json, or config format must be set", path);
+	warning(warnings, NULL, "skipping file %s, extension must be .hcl or "
+	    ".json, or config format must be set", path);
 }
 
-static int
-not_hidden(const struct dirent *d)
+/* sources_name_hidden() reports the hidden ones. */
+void
+sources_skip(struct sources *s, struct source *src, struct strs *warnings)
 {
-	return d->d_name[0] != '.';
+	json_free(src->tree);
+	src->tree = NULL;
+	if (src->hidden)
+		return;
+	warn_of_skip(src->file, warnings);
+	strs_add(&s->skipped, src->file);
+}
+
+/* A device such as /dev/null only stands in for a file. */
+static void
+read_named(struct sources *s, const char *path, const struct strs *paths,
+    enum syntax syntax, struct strs *warnings, struct problems *p)
+{
+	struct stat st;
+
+	if ((syntax = syntax_of(path, true, syntax)) != SYNTAX_BY_NAME)
+		read_file(s, path, syntax, warnings, p);
+	else if (strmap_get(&piped, path) != NULL)
+		add(s, path, NULL);
+	else if (stat(path, &st) == -1 ||
+	    (!S_ISREG(st.st_mode) && !S_ISFIFO(st.st_mode)))
+		warn_of_skip(path, warnings);
+	else if (sources_takes_named(path, paths))
+		add(s, path, NULL);
+	else {
+		warn_of_skip(path, warnings);
+		strs_add(&s->skipped, path);
+	}
+}
+
+static void
+add_hidden(struct sources *s, const char *path, enum syntax syntax)
+{
+	struct source *src;
+	struct stat st;
+
+	if (stat(path, &st) == -1)
+		return;
+	if (S_ISDIR(st.st_mode))
+		strs_add(&s->empty, path);
+	else if (S_ISREG(st.st_mode) && sources_takes_hidden(path, syntax)) {
+		src = add(s, path, NULL);
+		src->syntax = syntax_of(path, false, syntax);
+		src->hidden = true;
+	}
+}
+
+/* Subdirectories are passed over, as Consul does. */
+static void
+read_entry(struct sources *s, const char *path, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
+{
+	struct stat st;
+
+	if (stat(path, &st) == -1)
+		problem(p, path, "cannot read the file: %s", strerror(errno));
+	else if (S_ISDIR(st.st_mode)) {
+		strs_add(&s->empty, path);
+		if (syntax_of(path, false, SYNTAX_BY_NAME) != SYNTAX_BY_NAME)
+			warning(warnings, NULL, "skipping %s, which is a "
+			    "directory; Docker creates one if a file to be "
+			    "mounted does not exist", path);
+	} else if ((syntax = syntax_of(path, false, syntax)) != SYNTAX_BY_NAME)
+		read_file(s, path, syntax, warnings, p);
+	else
+		warn_of_skip(path, warnings);
 }
 
 static int
@@ -176,28 +288,20 @@ read_dir(struct sources *s, const char *dir, enum syntax syntax,
     struct strs *warnings, struct problems *p)
 {
 	struct dirent **list;
-	struct stat st;
 	char *path;
 	int i, n;
 
-	if ((n = scandir(dir, &list, not_hidden, by_bytes)) == -1) {
+	if ((n = scandir(dir, &list, NULL, by_bytes)) == -1) {
 		problem(p, dir, "cannot read the directory: %s",
 		    strerror(errno));
 		return;
 	}
 	for (i = 0; i < n; i++) {
 		xasprintf(&path, "%s/%s", dir, list[i]->d_name);
-		/* Sub-directories are passed over, as Consul does. */
-		if (stat(path, &st) == -1)
-			problem(p, path, "cannot read the file: %s",
-			    strerror(errno));
-		else if (!S_ISDIR(st.st_mode))
-			consider(s, path, false, syntax, warnings, p);
-		else if (has_suffix(path, ".json", false) ||
-		    has_suffix(path, ".hcl", false))
-			warning(warnings, NULL, "skipping %s, which is a "
-			    "directory; Docker creates one if a file to be "
-			    "mounted does not exist", path);
+		if (list[i]->d_name[0] == '.')
+			add_hidden(s, path, syntax);
+		else
+			read_entry(s, path, syntax, warnings, p);
 		free(path);
 		free(list[i]);
 	}
@@ -209,86 +313,21 @@ sources_read(struct sources *s, const struct strs *paths, enum syntax syntax,
     struct strs *warnings, struct problems *p)
 {
 	struct stat st;
-	size_t i;
 
 	memset(s, 0, sizeof(*s));
-	for (i = 0; i < paths->n; i++) {
-		if (stat(paths->item[i], &st) == -1)
-			problem(p, NULL, "config: Open failed on %s: %s",
-			    paths->item[i], strerror(errno));
-		else if (S_ISDIR(st.st_mode))
-			read_dir(s, paths->item[i], syntax, warnings, p);
-		else
-			consider(s, paths->item[i], true, syntax, warnings, p);
+	for (size_t i = 0; i < paths->n; i++) {
+		const char *path = paths->item[i];
+		bool known = strmap_get(&piped, path) != NULL;
+
+		if (!known && stat(path, &st) == -1)
+			problem(p, NULL, "config: Open failed on %s: %s", path,
+			    strerror(errno));
+		else if (!known && S_ISDIR(st.st_mode)) {
+			strs_add(&s->empty, path);
+			read_dir(s, path, syntax, warnings, p);
+		} else
+			read_named(s, path, paths, syntax, warnings, p);
 	}
-}
-
-/* A device such as /dev/null only stands in for a file. */
-void
-sources_skipped(const struct strs *paths, enum syntax syntax, struct strs *files)
-{
-	struct stat st;
-
-	for (size_t i = 0; i < paths->n; i++)
-		if (syntax_of(paths->item[i], true, syntax) == SYNTAX_BY_NAME &&
-		    stat(paths->item[i], &st) == 0 &&
-		    (S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)))
-			strs_add(files, paths->item[i]);
-}
-
-/*
- * Returns true if the paths name a file and all the others in its directory.  A
- * shell's wildcard does that, and also matches certificates and consul.env.
- */
-static bool
-is_from_wildcard(const char *file, const struct strs *paths)
-{
-	const char *slash = strrchr(file, '/');
-	size_t len = slash == NULL ? 0 : (size_t)(slash - file) + 1;
-	char *dir = xstrndup(file, len);
-	struct dirent **list = NULL;
-	int n = scandir(*dir == '\0' ? "." : dir, &list, not_hidden, NULL);
-	bool all = n > 1;
-	char *path;
-
-	for (int i = 0; i < n; i++) {
-		xasprintf(&path, "%s%s", dir, list[i]->d_name);
-		all = all && strs_has(paths, path);
-		free(path);
-		free(list[i]);
-	}
-	free(list);
-	free(dir);
-	return all;
-}
-
-void
-sources_check_skipped(const struct strs *files, const struct strs *paths,
-    struct problems *p)
-{
-	struct sources parsed = { 0 };
-
-	for (size_t i = 0; i < files->n; i++) {
-		const char *path = files->item[i];
-		char *text;
-
-		if (is_from_wildcard(path, paths) ||
-		    has_suffix(path, ".pem", true) ||
-		    has_suffix(path, ".crt", true) ||
-		    has_suffix(path, ".key", true) ||
-		    has_suffix(path, ".env", true))
-			continue;
-		text = text_read(path, CONFIG_FILE_MAX, NULL, NULL);
-		if (text == NULL)
-			problem(p, path, "cannot read the file: %s",
-			    text_strerror(errno));
-		else
-			sources_insert(&parsed, 0, text,
-			    text[strspn(text, " \t\r\n")] == '{' ? SYNTAX_JSON :
-			    SYNTAX_HCL, path, p);
-		free(text);
-	}
-	sources_clear(&parsed);
 }
 
 void
@@ -301,5 +340,7 @@ sources_clear(struct sources *s)
 		json_free(s->item[i].tree);
 	}
 	free(s->item);
+	strs_clear(&s->skipped);
+	strs_clear(&s->empty);
 	memset(s, 0, sizeof(*s));
 }

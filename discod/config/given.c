@@ -12,6 +12,7 @@
 #include "common/pki/pem.h"
 #include "discod/config/cert_check.h"
 #include "discod/config/given.h"
+#include "discod/config/record.h"
 
 static void
 copy_defs(struct defs *to, const struct defs *from)
@@ -35,19 +36,22 @@ given_new(const struct config *c, const struct defs *d,
 
 	values_copy(&g->values, c->values);
 	copy_defs(&g->defs, d);
-	strs_copy(&g->unread, &c->unread);
-	strs_copy(&g->with_secrets, &c->with_secrets);
 	ifaces_copy(&g->ifaces, ifaces);
 	return g;
 }
 
 void
-given_restore(const struct given *g, struct config *c, struct defs *d)
+given_restore(const struct config *running, struct config *c, struct defs *d)
 {
-	values_copy(c->values, &g->values);
-	copy_defs(d, &g->defs);
-	strs_copy(&c->unread, &g->unread);
-	strs_copy(&c->with_secrets, &g->with_secrets);
+	values_copy(c->values, &running->given->values);
+	copy_defs(d, &running->given->defs);
+	strs_copy(&c->unread, &running->unread);
+	strs_copy(&c->skipped, &running->skipped);
+	strs_copy(&c->with_secrets, &running->with_secrets);
+	strmap_copy(&c->lost, &running->lost);
+	strmap_copy(&c->held_back, &running->held_back);
+	c->record = record_new();
+	schema_copy(&config_record_schema, c->record, running->record);
 }
 
 static void
@@ -67,8 +71,6 @@ given_free(struct given *g)
 		return;
 	values_clear(&g->values);
 	defs_clear(&g->defs);
-	strs_clear(&g->unread);
-	strs_clear(&g->with_secrets);
 	ifaces_clear(&g->ifaces);
 	for (size_t i = 0; i < KEY_MAX; i++)
 		pem_clear(&g->pem[i]);

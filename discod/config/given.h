@@ -17,7 +17,6 @@ struct given_pem {
 struct given {
 	struct values	 values;	/* without the agent's own defaults */
 	struct defs	 defs;		/* with their templates */
-	struct strs	 unread, with_secrets;	/* as in struct config */
 	struct iface_vec ifaces;	/* what the templates selected from */
 	struct given_pem pem[KEY_MAX];
 };
@@ -26,7 +25,7 @@ struct given {
 struct given *given_new(const struct config *, const struct defs *,
     const struct iface_vec *);
 /* Takes the place of reading the files.  The targets must be zeroed. */
-void given_restore(const struct given *, struct config *, struct defs *);
+void given_restore(const struct config *running, struct config *, struct defs *);
 void given_free(struct given *);
 
 /*

@@ -22,7 +22,8 @@ static const struct {
 	const char	*effect;
 } protections[] = {
 	{ KEY_ENCRYPT, false, "a new agent does not encrypt its gossip" },
-	{ KEY_ACL_DEFAULT, false, "requests are allowed by default" },
+	{ KEY_ACL_DEFAULT, false,
+	  "it stays as it last was, and is deny on a new host" },
 	{ KEY_ACL_DOWN, false, "cached tokens stay valid during an outage" },
 	{ KEY_TOKEN_MASTER, true,
 	  "any caller can bootstrap the ACLs of a new cluster" },
@@ -80,19 +81,32 @@ report(struct config *c, enum key key, char *text)
 	free(text);
 }
 
-static void
-check_placeholder(struct config *c, enum key key, bool expanded)
+bool
+template_is_placeholder(const struct values *v, enum key key)
 {
-	const char	*value = v_str(c->values, key);
+	return has_effect(v, key) && v_str(v, key) != NULL &&
+	    is_placeholder(v_str(v, key));
+}
+
+/* These two tokens would give permissions to whoever guesses them. */
+static void
+report_placeholder(struct config *c, enum key key, bool expanded)
+{
+	const char	*effect = "";
 	char		*text;
 
-	if (value == NULL || !is_placeholder(value))
-		return;
+	if (key == KEY_TOKEN_MASTER) {
+		str_set(&c->catalog.acl.master, NULL);
+		effect = "; it is not used, but an existing token with that "
+		    "secret stays valid until you delete it";
+	} else if (key == KEY_TOKEN_AGENT_MASTER) {
+		str_set(&c->catalog.acl.agent_master, NULL);
+		effect = "; it is not used";
+	}
 	xasprintf(&text, "%s is the text of a placeholder, which others can "
 	    "guess; %s%s", config_keys[key].path, expanded ?
 	    "-config-env replaces only ${NAME}, and only in files" :
-	    "only -config-env replaces ${NAME}", key == KEY_TOKEN_MASTER ?
-	    "; a token with that secret stays valid until you delete it" : "");
+	    "only -config-env replaces ${NAME}", effect);
 	report(c, key, text);
 }
 
@@ -103,13 +117,14 @@ template_check(struct config *c, bool expanded)
 	char			*text;
 
 	for (enum key key = 0; key < KEY_MAX; key++)
-		if ((config_keys[key].flags & KF_SECRET) && has_effect(v, key))
-			check_placeholder(c, key, expanded);
+		if ((config_keys[key].flags & KF_SECRET) &&
+		    template_is_placeholder(v, key))
+			report_placeholder(c, key, expanded);
 	for (size_t i = 0; i < NELEM(protections); i++) {
 		enum key	key = protections[i].key;
 
-		if (v->v[key].empty_variable == NULL ||
-		    v_str(v, key) != NULL || !has_effect(v, key) ||
+		if (v->v[key].empty_variable == NULL || !has_effect(v, key) ||
+		    (v_str(v, key) != NULL && key != KEY_ACL_DEFAULT) ||
 		    (protections[i].servers_only && !v_bool(v, KEY_SERVER)))
 			continue;
 		xasprintf(&text, "%s has no value because the environment "

@@ -13,9 +13,13 @@
  */
 void template_note_empty(struct values *, const struct strmap *empty);
 
+/* Returns true if a key that has an effect is still the text of a placeholder. */
+bool template_is_placeholder(const struct values *, enum key);
+
 /*
  * Adds each mistake in the effective values to c->mistakes and c->warnings.
- * Neither shows a value, because it might be a real secret.
+ * Neither shows a value, because it might be a real secret.  It also removes a
+ * management or recovery token that is a placeholder from c->catalog.
  */
 void template_check(struct config *c, bool expanded);
 

@@ -254,29 +254,39 @@ check_auto_encrypt(const struct build *b)
 		    "cert_file and key_file on this server", key);
 }
 
+char *
+config_entry_remark(const char *json, bool *invalid)
+{
+	struct config_entry e;
+	char *text;
+
+	if ((text = config_entry_from_text(json, &e)) == NULL)
+		text = config_entry_check(&e);
+	if (!(*invalid = text != NULL))
+		text = config_entry_warning(&e);
+	for (char *c = text; c != NULL && *c != '\0'; c++)
+		if (*c == '\n' || *c == '\t')
+			*c = ' ';
+	schema_clear(&config_entry_schema, &e);
+	return text;
+}
+
 /* An entry with fields of a later Consul must not stop the agent. */
 static void
 check_entries(const struct build *b)
 {
 	const struct strs *list = &b->v->v[KEY_CONFIG_ENTRIES].list;
-	struct config_entry e;
-	char *invalid, *text;
+	char *text;
+	bool invalid;
 
 	for (size_t i = 0; i < list->n; i++) {
-		invalid = config_entry_from_text(list->item[i], &e);
-		if (invalid == NULL)
-			invalid = config_entry_check(&e);
-		text = invalid != NULL ? invalid : config_entry_warning(&e);
-		for (char *c = text; c != NULL && *c != '\0'; c++)
-			if (*c == '\n' || *c == '\t')
-				*c = ' ';
+		text = config_entry_remark(list->item[i], &invalid);
 		if (text != NULL)
 			warning(&b->c->warnings, v_where(b->v,
 			    KEY_CONFIG_ENTRIES), "config_entries.bootstrap[%zu]"
-			    "%s: %s", i, invalid != NULL ? " is invalid and "
-			    "will not be created" : "", text);
+			    "%s: %s", i, invalid ? " is invalid and will not be "
+			    "created" : "", text);
 		free(text);
-		schema_clear(&config_entry_schema, &e);
 	}
 }
 

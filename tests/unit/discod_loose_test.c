@@ -157,7 +157,7 @@ read_hcl(const char *text, struct got *g, struct defs *d)
 	return g->p.line.n;
 }
 
-START_TEST(the_last_list_of_one_wins_where_one_value_is_wanted)
+START_TEST(every_part_of_a_repeated_block_counts)
 {
 	struct got	g;
 	struct defs	d;
@@ -165,19 +165,23 @@ START_TEST(the_last_list_of_one_wins_where_one_value_is_wanted)
 	ck_assert_uint_eq(read_hcl(
 	    "ports = [{ http = 1 }] ports { dns = 2 }\n"
 	    "node_name = [\"a\"] node_name = [\"b\"]\n"
-	    "service { name = \"a\" }\n"
+	    "node_meta = [{ a = \"1\" }] node_meta = [{ b = \"2\" }]\n"
+	    "service { name = \"a\" checks = [{ ttl = \"3s\" }]\n"
+	    "  check = [{ ttl = \"1s\" }] check = [{ ttl = \"2s\" }] }\n"
 	    "service = [{ name = \"b\" tags = [\"c\"] tags = [\"d\"]\n"
 	    "  kind = \"connect-proxy\" port = 1 proxy {\n"
 	    "    destination_service_name = \"e\"\n"
 	    "    config = [{ f = 1 }] config { g = 1 }\n"
 	    "    upstreams { destination_name = \"h\" local_bind_port = 2\n"
 	    "      mesh_gateway = [{}] mesh_gateway {} } } }]", &g, &d), 0);
-	ck_assert(!v_set(&g.v, KEY_PORT_HTTP));
+	ck_assert_int_eq(v_num(&g.v, KEY_PORT_HTTP), 1);
 	ck_assert_int_eq(v_num(&g.v, KEY_PORT_DNS), 2);
 	ck_assert_str_eq(v_str(&g.v, KEY_NODE_NAME), "b");
-	ck_assert_uint_eq(d.services.n, 1);
-	ck_assert_str_eq(d.services.item[0].name, "b");
-	ck_assert_uint_eq(d.services.item[0].tags.n, 2);
+	ck_assert_uint_eq(g.v.v[KEY_NODE_META].map.n, 2);
+	ck_assert_uint_eq(d.services.n, 2);
+	ck_assert_uint_eq(d.services.item[0].checks.n, 3);
+	ck_assert_str_eq(d.services.item[1].name, "b");
+	ck_assert_uint_eq(d.services.item[1].tags.n, 2);
 	defs_clear(&d);
 	got_clear(&g);
 }
@@ -209,5 +213,5 @@ UNIT_MAIN("discod_loose",
     null_in_a_map_is_the_empty_string,
     a_nul_byte_is_named,
     a_watch_takes_lists_of_one,
-    the_last_list_of_one_wins_where_one_value_is_wanted,
+    every_part_of_a_repeated_block_counts,
     repeated_blocks_do_not_hide_each_other)

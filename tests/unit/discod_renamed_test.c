@@ -1,7 +1,6 @@
 /*
  * Files that set a key by both of its names.  The property test compares each
- * drawn file with two that use only one name per key: the one that Consul
- * prefers, and the last one, which won in disco 1.0.0.
+ * drawn file with one that uses only the names that Consul prefers.
  */
 #include <stdlib.h>
 #include <string.h>

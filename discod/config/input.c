@@ -1,0 +1,321 @@
+/*
+ * The merging of files and options; see input.h.
+ *
+ * Earlier versions skipped files with an odd name, and all but the last part of
+ * a repeated "acl".  Reading those could turn ACLs on and end a host's DNS, so a
+ * host that has run in that way goes on doing so.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/codec/hcl.h"
+#include "common/codec/loose.h"
+#include "discod/config/environment.h"
+#include "discod/config/image_mode.h"
+#include "discod/config/input.h"
+#include "discod/config/protections.h"
+#include "discod/config/template.h"
+
+struct input {
+	const struct flags	*flags;
+	struct sources		 files, texts;	/* The texts are those of -hcl. */
+	struct last_run		 last;
+	struct config		*config;
+	struct defs		*defs;
+	struct problems		*problems;
+};
+
+/* ---- the last run ---- */
+
+/* Sets only data_dir, and leaves the trees as they are. */
+static void
+apply_data_dir(const struct input *in, const struct sources *s, struct values *v,
+    struct problems *p)
+{
+	const struct json	*m, *value;
+	struct json		*copy;
+	struct strmap		 empty = { 0 };
+
+	for (size_t i = 0; i < s->n; i++) {
+		m = s->item[i].tree != NULL ? s->item[i].tree->child : NULL;
+		for (; m != NULL; m = m->next) {
+			value = m->type == JSON_ARRAY ? m->last : m;
+			if (strcasecmp(str_or(m->key, ""), "data_dir") != 0 ||
+			    value == NULL || value->type != JSON_STRING)
+				continue;
+			copy = json_new(JSON_STRING, NULL, 0, value->str,
+			    value->len);
+			if (in->flags->environment)
+				environment_expand(copy, getenv, "", &empty, p);
+			values_text(v, KEY_DATA_DIR, copy->str, s->item[i].file,
+			    p);
+			json_free(copy);
+		}
+	}
+	strmap_clear(&empty);
+}
+
+/* Returns the data directory of the sources so far, or NULL.  Free it. */
+static char *
+find_data_dir(const struct input *in)
+{
+	const struct flags	*f = in->flags;
+	struct values		*v = xcalloc(1, sizeof(*v));
+	struct problems		 ignored = { 0 };
+	char			*dir;
+
+	values_copy(v, in->config->values);
+	apply_data_dir(in, &in->files, v, &ignored);
+	image_options(v, &ignored);
+	for (size_t i = 0; i < f->nval; i++)
+		if (f->val[i].key == KEY_DATA_DIR)
+			values_text(v, KEY_DATA_DIR, f->val[i].text, "-data-dir",
+			    &ignored);
+	apply_data_dir(in, &in->texts, v, &ignored);
+	image_data_dir(v, &ignored.line, &ignored);
+	dir = f->dev ? NULL : xstrdup(v_str(v, KEY_DATA_DIR));
+	strs_clear(&ignored.line);
+	values_clear(v);
+	free(v);
+	return dir;
+}
+
+/* Consul reads hidden files. */
+static bool
+has_run_without(const struct last_run *last, const struct source *src)
+{
+	return last->agent == LAST_EARLIER_DISCO ||
+	    (last->agent == LAST_CONSUL && !src->hidden) ||
+	    record_lists(&last->record.skipped, src->file);
+}
+
+/* Reads or skips each file with an odd name. */
+static void
+settle_odd_files(struct input *in)
+{
+	const struct strs	*earlier = &in->last.record.skipped;
+	struct config		*c = in->config;
+	struct sources		*s = &in->files;
+
+	/* One start with other options must not end this. */
+	for (size_t i = 0; i < earlier->n; i++)
+		if (access(earlier->item[i], F_OK) == 0)
+			strs_add(&c->record->skipped, earlier->item[i]);
+	for (size_t i = 0; i < s->n; i++) {
+		struct source	*src = &s->item[i];
+		bool		 skip;
+
+		if (src->tree != NULL)
+			continue;
+		skip = has_run_without(&in->last, src);
+		if (skip && !record_lists(&c->record->skipped, src->file))
+			strs_add(&c->record->skipped, src->file);
+		/* A check of a new file must still notice its syntax errors. */
+		if (!skip || (in->flags->validate && !src->hidden))
+			sources_load(s, src, &c->warnings, in->problems);
+		if (skip)
+			sources_skip(s, src, &c->warnings);
+	}
+	sources_settle(s);
+}
+
+/* Finds the last run, and reads the files that depend on it. */
+static void
+recall(struct input *in, const struct config *running)
+{
+	char *dir, *other;
+
+	if (running != NULL) {
+		in->last.agent = LAST_RECORDED;
+		schema_copy(&config_record_schema, &in->last.record,
+		    running->record);
+		settle_odd_files(in);
+		return;
+	}
+	dir = find_data_dir(in);
+	record_load(dir, &in->last, &in->config->warnings);
+	settle_odd_files(in);
+	other = find_data_dir(in);
+	if (!str_equal(dir, other)) {
+		schema_clear(&config_record_schema, &in->last.record);
+		record_load(other, &in->last, &in->config->warnings);
+	}
+	free(other);
+	free(dir);
+}
+
+/* ---- one source ---- */
+
+/* Returns the key if this member of "acl" can close an agent, or KEY_MAX. */
+static enum key
+closing_key(const struct json *m)
+{
+	if (strcasecmp(m->key, "enabled") == 0)
+		return KEY_ACL_ENABLED;
+	return strcasecmp(m->key, "default_policy") == 0 ? KEY_ACL_DEFAULT :
+	    KEY_MAX;
+}
+
+/* Turns such members into null, which is the same as omitting them. */
+static void
+hold_back_part(struct config *c, struct json *part, const char *file)
+{
+	enum key	 key;
+	char		*where;
+
+	for (struct json *m = part->child; m != NULL; m = m->next) {
+		if ((key = closing_key(m)) == KEY_MAX)
+			continue;
+		loose_value(m, JSON_BOOL);
+		xasprintf(&where, "%s:%u:%u", file, m->line, m->col);
+		if (m->type == JSON_BOOL ? m->truth : str_equal(m->str, "deny"))
+			strmap_put(&c->held_back, where, config_keys[key].path);
+		free(where);
+		m->type = JSON_NULL;
+		if (!strs_has(&c->record->last_acl_only, file))
+			strs_add(&c->record->last_acl_only, file);
+	}
+}
+
+static void
+hold_back_acls(struct input *in, const struct source *src)
+{
+	if (in->last.agent != LAST_EARLIER_DISCO &&
+	    !record_lists(&in->last.record.last_acl_only, src->file))
+		return;
+	for (struct json *m = src->tree->child; m != NULL; m = m->next) {
+		if (!loose_has_parts(m) || strcasecmp(m->key, "acl") != 0)
+			continue;
+		for (struct json *part = m->child; part != m->last;
+		    part = part->next)
+			hold_back_part(in->config, part, src->file);
+	}
+}
+
+/* An empty variable has meant allow to the versions that kept no record. */
+static void
+fill_empty_policy(const struct last_run *last, struct values *vs)
+{
+	struct value *v = &vs->v[KEY_ACL_DEFAULT];
+
+	if (v->empty_variable == NULL || !str_empty(v->str))
+		return;
+	str_set(&v->str, last->agent == LAST_EARLIER_DISCO ||
+	    str_equal(last->record.default_policy, "allow") ? "allow" : "deny");
+}
+
+/* The operator may have expected the last list to replace the others. */
+static void
+warn_of_joined(const struct json *j, const char *path, const char *file,
+    struct strs *warnings)
+{
+	char *inner;
+
+	if (hcl_is_joined(j) && j->child->type == JSON_STRING)
+		warning(warnings, NULL, "%s:%u:%u: %s is repeated, and its "
+		    "parts are joined; write them as one list", file, j->line,
+		    j->col, path);
+	for (const struct json *m = j->child; m != NULL; m = m->next) {
+		inner = path_of_member(path, m);
+		warn_of_joined(m, inner, file, warnings);
+		free(inner);
+	}
+}
+
+static void
+apply_source(struct input *in, const struct source *src)
+{
+	struct config	*c = in->config;
+	struct problems	*p = in->problems;
+	struct strmap	 empty = { 0 };
+	size_t		 before = p->line.n;
+
+	if (in->flags->environment)
+		environment_expand(src->tree, getenv, src->file, &empty, p);
+	hold_back_acls(in, src);
+	if (p->line.n == before)
+		values_tree(c->values, in->defs, src->tree, src->file,
+		    &c->warnings, p);
+	warn_of_joined(src->tree, "", src->file, &c->warnings);
+	template_note_empty(c->values, &empty);
+	fill_empty_policy(&in->last, c->values);
+	protections_record(c->record, c->values, src->file);
+	strmap_clear(&empty);
+}
+
+/* ---- all of them ---- */
+
+/*
+ * Before 0.8, -grpc-tls-port set ports.grpc, which Nomad reads and on which
+ * connect.sidecar_api listens.  It still does, unless a server has a plain port
+ * for gRPC alone.  A port that is set here never serves gRPC without TLS.
+ */
+static void
+grpc_tls_flag_for_sidecars(const struct flags *f, struct values *v,
+    struct problems *p)
+{
+	const struct flag_value *last = NULL;
+
+	for (size_t i = 0; i < f->nval; i++)
+		if (f->val[i].key == KEY_PORT_GRPC ||
+		    f->val[i].key == KEY_PORT_GRPC_TLS)
+			last = &f->val[i];
+	if (last == NULL || last->key != KEY_PORT_GRPC_TLS || p->line.n > 0)
+		return;
+	/* -hcl takes precedence over the options. */
+	if (strncmp(str_or(v_where(v, KEY_PORT_GRPC), ""), "-hcl", 4) == 0)
+		return;
+	if (!v_bool(v, KEY_SERVER) || v_bool(v, KEY_SIDECAR_API) ||
+	    v_num(v, KEY_PORT_GRPC) <= 0)
+		values_text(v, KEY_PORT_GRPC, last->text, GRPC_TLS_FLAG, p);
+}
+
+static void
+apply_all(struct input *in)
+{
+	const struct flags	*f = in->flags;
+	struct values		*v = in->config->values;
+	struct problems		*p = in->problems;
+	char			 where[64];
+
+	for (size_t i = 0; i < in->files.n; i++)
+		apply_source(in, &in->files.item[i]);
+	image_options(v, p);
+	for (size_t i = 0; i < f->nval; i++) {
+		(void)snprintf(where, sizeof(where), "-%s", f->val[i].name);
+		values_text(v, f->val[i].key, f->val[i].text, where, p);
+	}
+	for (size_t i = 0; i < in->texts.n; i++)
+		apply_source(in, &in->texts.item[i]);
+	grpc_tls_flag_for_sidecars(f, v, p);
+	if (!f->dev)
+		image_data_dir(v, &in->config->warnings, p);
+}
+
+void
+input_read(const struct flags *f, const struct config *running, struct config *c,
+    struct defs *d, struct problems *p)
+{
+	struct input in = { .flags = f, .config = c, .defs = d, .problems = p };
+
+	c->record = record_new();
+	sources_read(&in.files, &f->sources, f->syntax, &c->warnings, p);
+	for (size_t i = 0; i < f->hcl.n; i++)
+		sources_insert(&in.texts, in.texts.n, f->hcl.item[i], SYNTAX_HCL,
+		    "-hcl", p);
+	image_local_config(&in.files, &f->sources, p);
+	recall(&in, running);
+	strs_copy(&c->skipped, &in.files.skipped);
+	sources_unread(&in.files, &f->sources, f->syntax, &c->unread);
+	sources_name_hidden(&c->unread, &c->warnings);
+	sources_with_secrets(&in.files, &c->with_secrets);
+	apply_all(&in);
+	protections_restore(c, &in.last.record, &in.files.empty, p);
+	sources_clear(&in.files);
+	sources_clear(&in.texts);
+	schema_clear(&config_record_schema, &in.last.record);
+}

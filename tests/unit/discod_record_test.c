@@ -1,0 +1,404 @@
+/*
+ * Starts that follow each other in one data directory: what the record keeps in
+ * force after a file is damaged, and what it keeps out after an upgrade.
+ */
+#include <sys/stat.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discod/config/record.h"
+#include "tests/unit/discod_config_got.h"
+
+#define SECRET	"5b0c1f7e-3a44-4d0b-9c55-0e6f2a81d7c3"
+#define ACLS	"acl {\n enabled = true\n default_policy = \"deny\"\n" \
+		" tokens { master = \"" SECRET "\" }\n}\n"
+#define PARTS	"acl = [{ enabled = true, default_policy = \"deny\" }]\n" \
+		"acl = [{ down_policy = \"deny\" }]\n"
+#define BLOCK(path)	"http_config { block_endpoints = [\"" path "\"] }"
+#define FOUNDER		"-server -bootstrap-expect=1"
+
+static char		dir[64], err[4096];
+static struct config	cfg;
+
+static void
+setup(void)
+{
+	unit_dir_make(dir, sizeof(dir));
+	ck_assert_int_eq(chdir(dir), 0);
+	ck_assert_int_eq(mkdir("conf", 0755), 0);
+}
+
+static void
+teardown(void)
+{
+	config_clear(&cfg);
+	ck_assert_int_eq(chdir("/"), 0);
+	unit_dir_remove(dir);
+}
+
+static void
+put(const char *path, const char *text)
+{
+	ck_assert_int_eq(file_write_unsynced(path, text, strlen(text), 0600), 0);
+}
+
+/* Loads cfg, and leaves in the data directory what a start would. */
+static bool
+starts(const char *options)
+{
+	char	*line, *rest, *argv[32], *text;
+	int	 argc = 0;
+	bool	 ok;
+
+	xasprintf(&line, "discod -bind 127.0.0.1 -data-dir data -config-dir "
+	    "conf %s", options);
+	for (char *word = strtok_r(line, " ", &rest); word != NULL;
+	    word = strtok_r(NULL, " ", &rest))
+		argv[argc++] = word;
+	config_clear(&cfg);
+	err[0] = '\0';
+	ok = config_load(argc, argv, &cfg, err, sizeof(err)) == CONFIG_RUN;
+	free(line);
+	if (!ok)
+		return false;
+	text = record_text(cfg.record);
+	ck_assert_ptr_null(strstr(text, SECRET));
+	put("data/" RECORD_FILE, text);
+	free(text);
+	ck_assert_int_eq(path_make("data/dns", 0700), 0);
+	return true;
+}
+
+static bool
+denies(const struct config *c)
+{
+	return c->catalog.acl.enabled && !c->catalog.acl.default_allow;
+}
+
+#define START(options)		ck_assert_msg(starts(options), "%s", err)
+#define START_CLOSED(options)	do { START(options); ck_assert(denies(&cfg)); } while (0)
+#define START_OPEN(options)	do { START(options); ck_assert(!denies(&cfg)); } while (0)
+#define REFUSED(options, cause)	\
+	ck_assert_msg(!starts(options) && strstr(err, cause) != NULL, "%s", err)
+
+static void
+reload(void)
+{
+	struct config next;
+
+	ck_assert_msg(config_reload(&cfg, &next, err, sizeof(err)) == CONFIG_RUN,
+	    "%s", err);
+	config_clear(&cfg);
+	cfg = next;
+}
+
+/* ---- damaged files ---- */
+
+/* Each file has one statement, so no cut leaves a shorter, valid one. */
+static const struct { const char *path, *text; } secure_files[] = {
+	{ "conf/acl.hcl", "# Managed by a template.\n" ACLS },
+	{ "conf/api.json", "{ \"http_config\": { \"block_endpoints\": [\"/v1/kv\"],"
+	  " \"allow_write_http_from\": [\"10.0.0.0/8\"] } }" },
+	{ "conf/gossip.hcl", "serf_lan_allowed_cidrs = [\"127.0.0.0/8\"]\n" }
+};
+
+static void
+assert_closed_or_refused(const char *path, const char *text)
+{
+	put(path, text);
+	if (!starts("")) {
+		ck_assert_msg(strstr(err, path) != NULL, "%s", err);
+		return;
+	}
+	ck_assert_msg(denies(&cfg) &&
+	    strs_has(&cfg.values->v[KEY_HTTP_BLOCK].list, "/v1/kv") &&
+	    strs_has(&cfg.http.allow_write_from, "10.0.0.0/8") &&
+	    cfg.values->v[KEY_LAN_CIDRS].list.n > 0, "%s is '%s'", path, text);
+}
+
+START_TEST(no_cut_of_a_file_opens_the_agent)
+{
+	for (size_t i = 0; i < NELEM(secure_files); i++)
+		put(secure_files[i].path, secure_files[i].text);
+	START_CLOSED("");
+	for (size_t i = 0; i < NELEM(secure_files); i++)
+		for (size_t n = 0; n <= strlen(secure_files[i].text); n++) {
+			char *part = xstrndup(secure_files[i].text, n);
+
+			assert_closed_or_refused(secure_files[i].path, part);
+			free(part);
+		}
+}
+END_TEST
+
+START_TEST(protections_last_until_the_empty_file_is_deleted)
+{
+	put("conf/acl.hcl", ACLS);
+	START_CLOSED("");
+	put("conf/acl.hcl", "\n");
+	reload();
+	ck_assert_uint_eq(cfg.need_restart.n, 1);	/* the token */
+	START_CLOSED("");
+	ck_assert(any_line(&cfg.warnings, "acl.enabled, acl.default_policy"));
+	ck_assert_int_eq(unlink("conf/acl.hcl"), 0);
+	ck_assert_int_eq(mkdir("conf/acl.hcl", 0755), 0);
+	START_CLOSED("");
+	ck_assert_int_eq(rmdir("conf/acl.hcl"), 0);
+	START_OPEN("");
+	put("conf/acl.hcl", "");
+	START_OPEN("");
+}
+END_TEST
+
+START_TEST(an_empty_object_is_intended)
+{
+	put("conf/acl.hcl", ACLS);
+	START_CLOSED("");
+	put("conf/acl.hcl", "{}");
+	START_OPEN("");
+}
+END_TEST
+
+START_TEST(only_a_new_setting_replaces_a_lost_one)
+{
+	put("conf/1.hcl", "acl { default_policy = \"allow\" }" BLOCK("/v1/a"));
+	put("conf/2.hcl", ACLS BLOCK("/v1/b"));
+	put("conf/3.hcl", "http_config { block_endpoints = [] }");
+	START_CLOSED("");
+	put("conf/2.hcl", "");
+	for (int i = 0; i < 2; i++) {
+		START_CLOSED("");
+		ck_assert_uint_eq(cfg.values->v[KEY_HTTP_BLOCK].list.n, 2);
+	}
+	put("conf/1.hcl", "acl { enabled = false }");
+	put("conf/3.hcl", "");
+	START_OPEN("-hcl http_config{block_endpoints=[]}");
+	ck_assert_uint_eq(cfg.values->v[KEY_HTTP_BLOCK].list.n, 0);
+}
+END_TEST
+
+START_TEST(another_extension_is_a_mistake_but_a_suffix_is_not)
+{
+	put("conf/acl.hcl", ACLS);
+	START_CLOSED("");
+	ck_assert_int_eq(rename("conf/acl.hcl", "conf/acl.conf"), 0);
+	START_CLOSED("");
+	ck_assert(any_line(&cfg.warnings, "conf/acl.conf, which is not read"));
+	ck_assert_int_eq(rename("conf/acl.conf", "conf/acl.hcl.off"), 0);
+	START_OPEN("");
+}
+END_TEST
+
+START_TEST(a_record_that_is_unusable_skips_nothing)
+{
+	static const char *const texts[] = {
+		"", "[]", "{}", "{\"version\": 1, \"skipped\": 1}",
+		"{\"version\": 2, \"skipped\": [\"acl.conf\"]}"
+	};
+
+	put("acl.conf", ACLS);
+	START_CLOSED("-config-file acl.conf");
+	for (size_t i = 0; i < NELEM(texts); i++) {
+		put("data/" RECORD_FILE, texts[i]);
+		START_CLOSED("-config-file acl.conf");
+		ck_assert(any_line(&cfg.warnings, "cannot use the record"));
+	}
+}
+END_TEST
+
+START_TEST(version_1_of_the_record_opens)
+{
+	put("conf/acl.hcl", "");
+	put("conf/parts.hcl", "acl = [{ default_policy = \"allow\" }] acl = [{}]");
+	put("old.conf", "node_name = \"old\"");
+	ck_assert_int_eq(mkdir("data", 0755), 0);
+	put("data/" RECORD_FILE, "{\"version\": 1, \"settings\": ["
+	    "{\"file\": \"conf/acl.hcl\", \"key\": \"acl.enabled\", "
+	    "\"values\": [\"true\"]}, {}, "
+	    "{\"file\": \"conf/acl.hcl\", \"key\": \"node_name\", "
+	    "\"values\": [\"old\"]}, "
+	    "{\"file\": \"conf/acl.hcl\", \"key\": \"acl.default_policy\", "
+	    "\"values\": [\"deny\"]}], \"default_policy\": \"deny\", "
+	    "\"skipped\": [\"old.conf\"], \"last_acl_only\": [\"conf/parts.hcl\"], "
+	    "\"of_a_later_version\": 1}");
+	START_CLOSED("-config-file old.conf");
+	ck_assert_str_ne(cfg.agent.node_name, "old");
+}
+END_TEST
+
+/* ---- files that earlier versions misread ---- */
+
+static const struct { const char *path, *text, *options; } misread[] = {
+	{ "acl.conf", ACLS, "-config-file acl.conf" },
+	{ "conf/.acl.hcl", ACLS, "" },
+	{ "conf/acl.hcl", PARTS, "" }
+};
+
+START_TEST(a_new_host_reads_them)
+{
+	put(misread[_i].path, misread[_i].text);
+	START_CLOSED(misread[_i].options);
+	START_CLOSED(misread[_i].options);
+	ck_assert_uint_eq(cfg.warnings.n, 0);
+	put(misread[_i].path, "");
+	START_CLOSED(misread[_i].options);
+}
+END_TEST
+
+START_TEST(an_upgrade_does_not_turn_acls_on)
+{
+	ck_assert_int_eq(path_make("data/dns", 0700), 0);
+	put(misread[_i].path, misread[_i].text);
+	for (int i = 0; i < 2; i++) {
+		START_OPEN(misread[_i].options);
+		reload();
+		ck_assert_uint_eq(cfg.need_restart.n, 0);
+		ck_assert_uint_gt(cfg.skipped.n + cfg.unread.n +
+		    cfg.acls_ignored.n, 0);
+	}
+	put("new.conf", ACLS);
+	START_CLOSED("-config-file new.conf");
+}
+END_TEST
+
+START_TEST(consuls_data_keeps_what_consul_read)
+{
+	ck_assert_int_eq(path_make("data/serf", 0700), 0);
+	put("conf/.acl.hcl", ACLS);
+	put("name.conf", "node_name = \"unread\"");
+	START_CLOSED("-config-file name.conf");
+	ck_assert_str_ne(cfg.agent.node_name, "unread");
+}
+END_TEST
+
+START_TEST(certificates_and_copies_are_no_configuration)
+{
+	put("ca", "-----BEGIN CERTIFICATE-----\n");
+	put("agent.key", "a b c");
+	put("acl.hcl~", ACLS);
+	START_OPEN("-config-file ca -config-file agent.key -config-file acl.hcl~");
+
+	ck_assert_int_eq(mkdir("all", 0755), 0);
+	put("all/README", "Ask first.");
+	put("all/acl", ACLS);
+	put("all/name.old", "node_name = \"old\"");
+	START_CLOSED("-config-file all/README -config-file all/acl "
+	    "-config-file all/name.old");
+	ck_assert_str_ne(cfg.agent.node_name, "old");
+	REFUSED("-config-file all/README", "all/README: invalid HCL");
+}
+END_TEST
+
+START_TEST(a_pipe_is_read_once)
+{
+	char	option[64];
+	int	fds[2];
+
+	ck_assert_int_eq(pipe(fds), 0);
+	ck_assert_int_eq(fd_write_all(fds[1], ACLS, strlen(ACLS)), 0);
+	close(fds[1]);
+	(void)snprintf(option, sizeof(option), "-config-file /dev/fd/%d", fds[0]);
+	START_CLOSED(option);
+	close(fds[0]);
+	reload();
+	ck_assert_uint_eq(cfg.need_restart.n, 0);
+}
+END_TEST
+
+/* ---- templates ---- */
+
+START_TEST(an_empty_policy_keeps_its_last_value)
+{
+	put("conf/acl.hcl", "acl { enabled = true default_policy = \"${P}\" }");
+	for (int i = 0; i < 3; i++) {
+		setenv("P", i == 0 ? "" : i == 1 ? "allow" : "deny", 1);
+		START("-config-env");
+		setenv("P", "", 1);
+		START("-config-env");
+		ck_assert(denies(&cfg) == (i != 1));
+		ck_assert(any_line(&cfg.warnings, "variable P is empty"));
+	}
+	ck_assert_int_eq(unlink("data/" RECORD_FILE), 0);
+	START_OPEN("-config-env");
+	unsetenv("P");
+}
+END_TEST
+
+static const char *const founding_mistakes[] = {
+	"acl { enabled = true tokens { master = \"${TOKEN}\" } }",
+	"config_entries { bootstrap { kind = \"service-intentions\" name = \"db\" "
+	"sources { name = \"*\" acton = \"deny\" } } }",
+	"config_entries { bootstrap { kind = \"service-intension\" name = \"db\" "
+	"sources { name = \"*\" action = \"deny\" } } }"
+};
+
+START_TEST(a_mistake_creates_no_cluster)
+{
+	put("conf/a.hcl", founding_mistakes[_i]);
+	REFUSED(FOUNDER, "cannot create a cluster");
+	START("-server -bootstrap-expect=3");
+	ck_assert_ptr_nonnull(cfg.bootstrap_error);
+	START(FOUNDER " -hcl primary_datacenter=\"other\"");
+	ck_assert_int_eq(path_make("data/catalog/raft", 0700), 0);
+	put("data/catalog/raft/log-1", "");
+	START(FOUNDER);
+	ck_assert_ptr_null(cfg.bootstrap_error);
+	ck_assert_ptr_null(cfg.catalog.acl.master);
+}
+END_TEST
+
+START_TEST(a_reload_lists_only_stricter_keys)
+{
+	put("conf/a.hcl", "acl { enabled = true down_policy = \"deny\" }");
+	START("");
+	put("conf/a.hcl", ACLS "alt_domain = \"other\"");
+	reload();
+	ck_assert_uint_eq(cfg.need_restart.n, 4);
+	ck_assert_uint_eq(cfg.stricter.n, 1);
+	ck_assert_str_eq(cfg.stricter.item[0], "acl.default_policy");
+}
+END_TEST
+
+START_TEST(deny_without_enabled_is_reported_on_a_server)
+{
+	put("conf/a.hcl", "acl { default_policy = \"deny\" }");
+	START_OPEN("-server");
+	ck_assert(any_line(&cfg.warnings, "acl.enabled is not set"));
+	START("-server -hcl acl{enabled=false}");
+	ck_assert_uint_eq(cfg.acls_ignored.n, 0);
+	START("");
+	ck_assert_uint_eq(cfg.acls_ignored.n, 0);
+}
+END_TEST
+
+int
+main(void)
+{
+	TCase *tc = unit_case("discod_record");
+
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_test(tc, no_cut_of_a_file_opens_the_agent);
+	tcase_add_test(tc, protections_last_until_the_empty_file_is_deleted);
+	tcase_add_test(tc, an_empty_object_is_intended);
+	tcase_add_test(tc, only_a_new_setting_replaces_a_lost_one);
+	tcase_add_test(tc, another_extension_is_a_mistake_but_a_suffix_is_not);
+	tcase_add_test(tc, a_record_that_is_unusable_skips_nothing);
+	tcase_add_test(tc, version_1_of_the_record_opens);
+	tcase_add_loop_test(tc, a_new_host_reads_them, 0, NELEM(misread));
+	tcase_add_loop_test(tc, an_upgrade_does_not_turn_acls_on, 0,
+	    NELEM(misread));
+	tcase_add_test(tc, consuls_data_keeps_what_consul_read);
+	tcase_add_test(tc, certificates_and_copies_are_no_configuration);
+	tcase_add_test(tc, a_pipe_is_read_once);
+	tcase_add_test(tc, an_empty_policy_keeps_its_last_value);
+	tcase_add_loop_test(tc, a_mistake_creates_no_cluster, 0,
+	    NELEM(founding_mistakes));
+	tcase_add_test(tc, a_reload_lists_only_stricter_keys);
+	tcase_add_test(tc, deny_without_enabled_is_reported_on_a_server);
+	return unit_case_run("discod_record", tc);
+}
