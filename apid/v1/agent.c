@@ -33,22 +33,31 @@ ep_agent_leave(struct request *r)
 }
 
 static void
+add_keys_header(struct request *r, const char *name, const char *prefix,
+    const struct strs *keys)
+{
+	struct wbuf	 b;
+	char		*text;
+
+	if (keys->n == 0)
+		return;
+	wb_init(&b, 0);
+	for (size_t i = 0; i < keys->n; i++)
+		wb_printf(&b, "%s%s", i > 0 ? ", " : prefix, keys->item[i]);
+	text = wb_detach_str(&b);
+	add_header(r, name, "%s", text);
+	free(text);
+}
+
+static void
 reloaded(struct request *r, const uint8_t *body, size_t len)
 {
 	struct reload_result	 result;
-	struct wbuf		 b;
-	char			*keys;
 
 	decoded_or_zero(&reload_result_schema, body, len, &result);
-	wb_init(&b, 0);
-	for (size_t i = 0; i < result.need_restart.n; i++)
-		wb_printf(&b, "%s%s", i > 0 ? ", " : "",
-		    result.need_restart.item[i]);
-	keys = wb_detach_str(&b);
-	if (*keys != '\0')
-		add_header(r, "X-Disco-Warning", "a reload cannot change these "
-		    "keys, so restart the agent to apply them: %s", keys);
-	free(keys);
+	add_keys_header(r, "X-Disco-Warning", "a reload cannot change these "
+	    "keys, so restart the agent to apply them: ", &result.need_restart);
+	add_keys_header(r, "X-Disco-Not-Applied", "", &result.stricter);
 	schema_clear(&reload_result_schema, &result);
 	reply_empty(r, 200);
 }

@@ -101,8 +101,11 @@ cmd_reload(struct ctl *c, int argc, char **argv)
 	if (ans.warning != NULL && advice_wanted(c))
 		fprintf(stderr, "Warning: %s\n",
 		    installation_message(ans.warning));
+	if ((rc = ans.not_applied != NULL))
+		fprintf(stderr, "Error: these stricter settings are not in "
+		    "force until the agent restarts: %s\n", ans.not_applied);
 	answer_free(&ans);
-	return 0;
+	return rc;
 }
 
 int

@@ -166,6 +166,7 @@ struct answer {
 	struct json	*json;		/* of a 200 with a JSON body, else NULL */
 	unsigned long long index;	/* X-Consul-Index, or 0 */
 	char		*warning;	/* X-Disco-Warning, or NULL */
+	char		*not_applied;	/* X-Disco-Not-Applied, or NULL */
 	char		*version;	/* X-Disco-Version, or NULL */
 	bool		 known_leader;	/* X-Consul-KnownLeader */
 	bool		 from_agents;	/* X-Disco-Source: degraded mode */
