@@ -13,6 +13,7 @@ struct new_check {
 	struct check_def	 def;
 	const char		*token;
 	enum agent_source	 source;
+	const struct local_check *original;	/* see displace.h; or NULL */
 	bool			 found;		/* A run produced its state. */
 	bool			 unconfirmed;	/* That state is from disk. */
 	bool			 inherited;	/* see admission.h */

@@ -13,6 +13,7 @@
 #include "catalogd/agent/agent_sidecar.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/displace.h"
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/overrides.h"
@@ -20,8 +21,10 @@
 #include "catalogd/agent/probe.h"
 #include "catalogd/agent/remove.h"
 #include "catalogd/agent/restore.h"
+#include "catalogd/agent/second_id.h"
 #include "catalogd/agent/touch.h"
 #include "catalogd/agent/validate.h"
+#include "common/model/check_id.h"
 #include "common/model/sidecar_def.h"
 #include "common/response/consul_version.h"
 
@@ -34,6 +37,21 @@ is_left_behind(const struct agent *a, const struct local_check *c,
 	return !c->deleted && c->source == AGENT_REMOTE &&
 	    agent_check_loses_service(a, &c->chk, c->token, svc->service,
 	    token);
+}
+
+static bool
+is_maintenance(const struct health_check *chk)
+{
+	return !str_empty(check_id_reserved_for(chk->check_id));
+}
+
+/* Returns true if a request removes the check, unless it adds it again. */
+static bool
+is_replaced(const struct local_check *c, const struct service_def *d,
+    bool replace)
+{
+	return replace ? !is_maintenance(&c->chk) :
+	    service_def_replaces(d, &c->chk);
 }
 
 /*
@@ -81,7 +99,7 @@ settle_parked(struct agent *a, const struct local_service *s, bool replace,
 		    s->svc.service, s->token)) {
 			agent_log_left_behind(a, &p->chk, s->svc.service);
 			parked_drop(a, p);
-		} else if (replace)
+		} else if (replace && !is_maintenance(&p->chk))
 			parked_drop(a, p);
 		else
 			agent_unpark(a, p, now);
@@ -96,8 +114,10 @@ settle_parked(struct agent *a, const struct local_service *s, bool replace,
  */
 static void
 stage_service(struct agent *a, const struct node_service *svc, char *token,
-    const struct check_def **defs, size_t ndefs, bool replace)
+    const struct service_def *d, bool replace)
 {
+	const struct check_def	**defs;
+	const size_t		 ndefs = service_def_checks(d, &defs);
 	struct local_service	 s = { .svc = *svc, .token = token,
 				    .spare.secret = a->spare_token };
 	struct local_check	*c;
@@ -106,11 +126,13 @@ stage_service(struct agent *a, const struct node_service *svc, char *token,
 	size_t			 i;
 
 	for (p = NULL; (p = parked_of(a, svc->id, p)) != NULL;)
-		if (replace || agent_check_loses_service(a, &p->chk, p->token,
-		    svc->service, token))
+		if ((replace && !is_maintenance(&p->chk)) ||
+		    agent_check_loses_service(a, &p->chk, p->token, svc->service,
+		    token))
 			a->ops.stage_check(p->chk.check_id, NULL, a->ops.arg);
 	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
-		c->seen = !replace && !is_left_behind(a, c, svc, token);
+		c->seen = !is_replaced(c, d, replace) &&
+		    !is_left_behind(a, c, svc, token);
 	for (i = 0; i < ndefs; i++) {
 		n = (struct new_check){ .token = token };
 		schema_copy(&check_def_schema, &n.def, defs[i]);
@@ -119,6 +141,7 @@ stage_service(struct agent *a, const struct node_service *svc, char *token,
 			c->seen = true;
 		agent_stage_check(a, &n, svc, AGENT_NEVER);
 	}
+	free(defs);
 	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
 		if (!c->seen && is_left_behind(a, c, svc, token))
 			agent_stage_check_removal(a, c);
@@ -176,32 +199,40 @@ drop_container_checks(struct agent *a, const struct local_service *s)
 static void
 register_check(struct agent *a, struct new_check *n, uint64_t now)
 {
-	if (n->source == AGENT_FILE &&
-	    overrides_find(a, ID_OF_CHECK, n->chk.check_id) != NULL) {
+	struct local_check	*c, *displaced;
+
+	if (n->source == AGENT_FILE && overrides_has_check(a, &n->chk)) {
 		new_check_clear(n);
 		return;
 	}
+	if (n->source == AGENT_FILE)
+		displace_for_file(a, n, now);
 	if (a->files_pass != FILES_REFRESH ||
 	    agent_check_find(a, n->chk.check_id) == NULL)
 		namesakes_displace_checks(a, &n->chk);
-	lost_check_registered(a, agent_check_add(a, n, now));
+	c = agent_check_add(a, n, now);
+	lost_check_registered(a, c);
+	if ((displaced = second_id_find(a, &c->chk)) != NULL)
+		agent_check_drop(a, displaced);
 }
 
-/* Gives a service the checks of a definition. */
+/* Calls a function for each check of a definition.  It takes what n holds. */
 static void
-add_checks(struct agent *a, const struct node_service *svc,
-    const struct service_def *d, enum agent_source source, uint64_t now)
+each_check(struct agent *a, const struct service_def *d, enum agent_source source,
+    void (*fn)(struct agent *, struct new_check *n, uint64_t), uint64_t now)
 {
 	const struct check_def	**defs;
 	const size_t		  ndefs = service_def_checks(d, &defs);
+	const struct node_service svc = { .service = d->name,
+				      .id = str_empty(d->id) ? d->name : d->id };
 	struct new_check	  n;
 
 	for (size_t i = 0; i < ndefs; i++) {
 		n = (struct new_check){ .source = source,
 		    .token = token_for(a, d->token, source) };
 		schema_copy(&check_def_schema, &n.def, defs[i]);
-		service_check_resolve(svc, defs[i], i, ndefs, &n.chk);
-		register_check(a, &n, now);
+		service_check_resolve(&svc, defs[i], i, ndefs, &n.chk);
+		fn(a, &n, now);
 	}
 	free(defs);
 }
@@ -217,20 +248,16 @@ service_def_add(struct agent *a, const struct service_def *d,
 {
 	char			 *token = token_for(a, d->token, source);
 	bool			  replace = (flags & ADD_REPLACE) != 0;
-	const struct check_def	**defs;
 	struct node_service	  svc;
 	struct local_service	 *s;
 	struct local_check	 *c;
-	size_t			  ndefs;
 	uint64_t		  gen;
 
 	service_def_resolve(d, &svc);
 	svc.sidecar = (flags & ADD_SIDECAR) != 0;
 	if (a->staging) {
-		ndefs = service_def_checks(d, &defs);
-		stage_service(a, &svc, token, defs, ndefs, replace);
+		stage_service(a, &svc, token, d, replace);
 		schema_clear(&node_service_schema, &svc);
-		free(defs);
 		return;
 	}
 	s = agent_service_any(a, svc.id);
@@ -246,12 +273,12 @@ service_def_add(struct agent *a, const struct service_def *d,
 		drop_container_checks(a, s);
 	gen = s == NULL ? 0 : s->gen;
 	s = agent_service_add(a, &svc, token, source, false);
-	if (replace)
+	if (source == AGENT_REMOTE)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
-			c->seen = false;
-	add_checks(a, &s->svc, d, source, now);
+			c->seen = !is_replaced(c, d, replace);
+	each_check(a, d, source, register_check, now);
 	lost_service_registered(a, s);
-	if (replace)
+	if (source == AGENT_REMOTE)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			if (!c->seen && !c->deleted)
 				agent_check_drop(a, c);
@@ -262,6 +289,14 @@ service_def_add(struct agent *a, const struct service_def *d,
 		settle_parked(a, s, replace, now);
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
+}
+
+/* Copies a definition, and gives each of its checks an ID of its own. */
+static void
+copy_separated(const struct service_def *d, struct service_def *copy)
+{
+	schema_copy(&service_def_schema, copy, d);
+	service_def_separate_checks(copy, NULL);
 }
 
 /* ---- containers ---- */
@@ -311,24 +346,29 @@ int
 agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
     struct agent_error *err)
 {
+	struct service_def	own;
+	int			rc;
+
 	if (is_overridden(a, d))
 		return 0;
-	if (agent_validate_service(a, d, NULL, now, err) == -1)
-		return -1;
-	service_def_add(a, d, AGENT_FILE, 0, now);
-	return 0;
+	copy_separated(d, &own);
+	if ((rc = agent_validate_service(a, &own, NULL, now, err)) == 0)
+		service_def_add(a, &own, AGENT_FILE, 0, now);
+	schema_clear(&service_def_schema, &own);
+	return rc;
 }
 
 /* A service that the API has replaced keeps the checks of its file. */
 static void
 keep_checks(struct agent *a, const struct service_def *d, uint64_t now)
 {
-	struct node_service	 svc;
+	struct service_def	own;
 
-	service_def_resolve(d, &svc);
-	if (agent_service_find(a, svc.id) != NULL)
-		add_checks(a, &svc, d, AGENT_FILE, now);
-	schema_clear(&node_service_schema, &svc);
+	if (agent_service_find(a, str_or(d->id, d->name)) == NULL)
+		return;
+	copy_separated(d, &own);
+	each_check(a, &own, AGENT_FILE, register_check, now);
+	schema_clear(&service_def_schema, &own);
 }
 
 /* Returns true if the API has removed the sidecar, or else its service. */
@@ -360,6 +400,7 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
 		return 0;
 	if ((rc = agent_sidecar_def(a, d, AGENT_FILE, &sidecar, err)) != 1)
 		return rc;
+	service_def_separate_checks(&sidecar, d);
 	s = agent_service_find(a, sidecar.id);
 	if (is_overridden(a, &sidecar)) {
 		keep_checks(a, &sidecar, now);
@@ -385,6 +426,7 @@ check_def_add(struct agent *a, const struct check_def *d,
 	const char		*token = token_for(a, d->token, source);
 	char			*id = str_empty(d->id) ? d->name : d->id;
 	struct local_service	*s = NULL;
+	struct local_check	*displaced;
 	struct new_check	 n;
 
 	if (agent_validate_check(a, d, source == AGENT_FILE ? DEF_FILE :
@@ -419,9 +461,14 @@ check_def_add(struct agent *a, const struct check_def *d,
 		new_check_clear(&n);
 		return -1;
 	}
+	if (acl != NULL)
+		displace_for_request(a, &n, now);
 	if (a->staging) {
+		displaced = second_id_find(a, &n.chk);
 		agent_stage_check(a, &n, s == NULL ? NULL : &s->svc,
 		    AGENT_NEVER);
+		if (displaced != NULL)
+			agent_stage_check_removal(a, displaced);
 		return 0;
 	}
 	a->registrar = acl;
@@ -436,38 +483,64 @@ int
 agent_file_check(struct agent *a, const struct check_def *d, uint64_t now,
     struct agent_error *err)
 {
+	const struct health_check	chk = { .service_id = d->service_id,
+	    .check_id = str_empty(d->id) ? d->name : d->id };
+
 	/* Its service may be gone too, which would be an error. */
-	if (overrides_find(a, ID_OF_CHECK,
-	    str_empty(d->id) ? d->name : d->id) != NULL)
+	if (overrides_has_check(a, &chk))
 		return 0;
 	return check_def_add(a, d, NULL, now, err);
 }
 
 /* ---- the API ---- */
 
+static void
+make_room(struct agent *a, struct new_check *n, uint64_t now)
+{
+	displace_for_request(a, n, now);
+	new_check_clear(n);
+}
+
+/*
+ * The sidecar may be NULL.  Checks are displaced before anything else changes,
+ * so that the request's staging and its application displace the same ones.
+ */
+static void
+add_requested(struct agent *a, const struct service_def *service,
+    const struct service_def *sidecar, unsigned flags, uint64_t now)
+{
+	each_check(a, service, AGENT_REMOTE, make_room, now);
+	if (sidecar != NULL)
+		each_check(a, sidecar, AGENT_REMOTE, make_room, now);
+	service_def_add(a, service, AGENT_REMOTE, flags, now);
+	if (sidecar != NULL)
+		service_def_add(a, sidecar, AGENT_REMOTE, flags | ADD_SIDECAR, now);
+}
+
 int
 agent_register_service(struct agent *a, const struct agent_register *r,
     const struct acl *acl, uint64_t now, struct agent_error *err)
 {
-	unsigned		 flags = r->replace_existing_checks ?
-				    ADD_REPLACE : 0;
-	struct service_def	 sidecar;
-	int			 rc = 0, found;
+	struct service_def	 service, sidecar;
+	int			 rc, found = 0;
 
-	if (agent_validate_service(a, &r->service, acl, now, err) == -1 ||
-	    (found = agent_sidecar_def(a, &r->service, AGENT_REMOTE, &sidecar,
+	copy_separated(&r->service, &service);
+	if ((rc = agent_validate_service(a, &service, acl, now, err)) == 0 &&
+	    (found = agent_sidecar_def(a, &service, AGENT_REMOTE, &sidecar,
 	    err)) == -1)
-		return -1;
-	if (found == 1)
+		rc = -1;
+	if (found == 1) {
+		service_def_separate_checks(&sidecar, &service);
 		rc = agent_validate_service(a, &sidecar, acl, now, err);
+	}
 	a->registrar = acl;
 	if (rc == 0)
-		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);
-	if (rc == 0 && found == 1)
-		service_def_add(a, &sidecar, AGENT_REMOTE, flags | ADD_SIDECAR,
-		    now);
+		add_requested(a, &service, found == 1 ? &sidecar : NULL,
+		    r->replace_existing_checks ? ADD_REPLACE : 0, now);
 	a->registrar = NULL;
-	schema_clear(&service_def_schema, &sidecar);
+	if (found == 1)
+		schema_clear(&service_def_schema, &sidecar);
+	schema_clear(&service_def_schema, &service);
 	return rc;
 }
 

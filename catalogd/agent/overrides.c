@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "catalogd/agent/overrides.h"
+#include "catalogd/agent/second_id.h"
+#include "common/model/check_id.h"
 
 static int
 override_cmp(const struct override *a, const struct override *b)
@@ -41,6 +43,41 @@ overrides_add(struct agent *a, enum id_kind kind, const char *id,
 	str_set(&o->reaped, reaped);
 	if (a->ops.overridden != NULL)
 		a->ops.overridden(o, a->ops.arg);
+}
+
+/* The caller frees the key. */
+static char *
+key_of_check(const struct health_check *chk)
+{
+	char	*first = check_id_first(chk);
+	char	*key = first != NULL ? xstrdup(chk->check_id) :
+		    check_id_second(chk->check_id, chk->service_id);
+
+	free(first);
+	return key;
+}
+
+void
+overrides_add_check(struct agent *a, const struct health_check *chk)
+{
+	const struct local_check	*copy = second_id_find(a, chk);
+	char				*key;
+
+	if (copy != NULL && copy->source == AGENT_FILE)
+		return;
+	key = key_of_check(chk);
+	overrides_add(a, ID_OF_CHECK, key, NULL);
+	free(key);
+}
+
+bool
+overrides_has_check(struct agent *a, const struct health_check *chk)
+{
+	char		*key = key_of_check(chk);
+	const bool	 found = overrides_find(a, ID_OF_CHECK, key) != NULL;
+
+	free(key);
+	return found;
 }
 
 struct override *

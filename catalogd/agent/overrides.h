@@ -24,6 +24,12 @@ void overrides_add(struct agent *, enum id_kind, const char *id,
     const char *reaped);
 /* Returns NULL if the ID is not overridden. */
 struct override *overrides_find(struct agent *, enum id_kind, const char *id);
+/*
+ * These know a check by its second ID (common/model/check_id.h), which names its
+ * service.  The first does nothing for a check that has only been displaced.
+ */
+void overrides_add_check(struct agent *, const struct health_check *);
+bool overrides_has_check(struct agent *, const struct health_check *);
 /* Returns the next override, or the first one for NULL. */
 struct override *overrides_next(struct agent *, struct override *);
 void overrides_clear(struct agent *);

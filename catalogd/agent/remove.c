@@ -22,7 +22,7 @@ void
 agent_check_drop(struct agent *a, struct local_check *c)
 {
 	if (c->source == AGENT_FILE)
-		overrides_add(a, ID_OF_CHECK, c->chk.check_id, NULL);
+		overrides_add_check(a, &c->chk);
 	agent_probe_stop(a, c, false);
 	if (c->source == AGENT_REMOTE)
 		a->ops.drop_check(c->chk.check_id, a->ops.arg);

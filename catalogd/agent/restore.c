@@ -6,11 +6,13 @@
 
 #include "catalogd/agent/add.h"
 #include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/displace.h"
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/maintenance.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/restore.h"
+#include "catalogd/agent/second_id.h"
 #include "catalogd/agent/validate.h"
 #include "common/types/names.h"
 
@@ -37,6 +39,20 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 	return 0;
 }
 
+/* A file overrides a stored check, except that of another service. */
+static bool
+is_overridden(struct agent *a, const struct new_check *n)
+{
+	const struct local_check	*c = agent_check_find(a, n->chk.check_id);
+
+	if (c != NULL && (c->source != AGENT_FILE ||
+	    str_empty(n->chk.service_id) || !displace_is_needed(c, n)))
+		return true;
+	if ((c = second_id_find(a, &n->chk)) == NULL)
+		c = second_id_find_first(a, &n->chk);
+	return c != NULL && c->source == AGENT_FILE;
+}
+
 int
 agent_restore_check(struct agent *a, struct health_check *chk,
     struct check_def *def, const char *token, uint64_t left_ms, uint64_t now,
@@ -56,8 +72,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	n.def = *def;
 	memset(chk, 0, sizeof(*chk));
 	memset(def, 0, sizeof(*def));
-	if (agent_check_find(a, n.chk.check_id) != NULL ||
-	    (!str_empty(n.chk.check_id) && namesake_overrules_check(a, &n.chk))) {
+	if (is_overridden(a, &n)) {
 		a->ops.drop_check(n.chk.check_id, a->ops.arg);
 		new_check_clear(&n);
 		return 0;
@@ -108,6 +123,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	n.source = AGENT_REMOTE;
 	/* It starts as critical, so that no unhealthy instance gets traffic. */
 	str_set(&n.chk.status, HEALTH_CRITICAL);
+	displace_for_stored(a, &n, now);
 	c = agent_check_add(a, &n, now);
 	c->restored = true;
 	if (maint && until > 0)

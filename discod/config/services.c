@@ -145,7 +145,7 @@ strs_drop(struct strs *s, size_t i)
 #define REPEATED_MAX	16	/* definitions that doctor can name */
 
 /* A growing list of thousands of services must not cost their square. */
-struct by_id { const char *id; size_t i; };
+struct by_id { const char *id, *service_id; size_t i; };
 
 static int
 by_id_order(const void *a, const void *b)
@@ -153,10 +153,12 @@ by_id_order(const void *a, const void *b)
 	const struct by_id *x = a, *y = b;
 	int d = strcmp(x->id, y->id);
 
+	if (d == 0)
+		d = strcmp(x->service_id, y->service_id);
 	return d != 0 ? d : x->i < y->i ? -1 : x->i > y->i;
 }
 
-/* Marks in drop[] whichever is followed by another of the same id. */
+/* Marks in drop[] whichever is followed by another of the same id and service. */
 static void
 find_repeated(struct by_id *v, size_t n, bool *drop, const char *kind,
     const struct strs *at, struct strmap *repeated, struct strs *warnings)
@@ -165,7 +167,8 @@ find_repeated(struct by_id *v, size_t n, bool *drop, const char *kind,
 
 	qsort(v, n, sizeof(*v), by_id_order);
 	for (i = 0; i + 1 < n; i++) {
-		if (strcmp(v[i].id, v[i + 1].id) != 0)
+		if (strcmp(v[i].id, v[i + 1].id) != 0 ||
+		    strcmp(v[i].service_id, v[i + 1].service_id) != 0)
 			continue;
 		drop[v[i].i] = true;
 		if (repeated->n < REPEATED_MAX)
@@ -185,7 +188,7 @@ drop_repeated_services(struct defs *d, struct strs *warnings)
 	bool *drop = xcalloc(n + 1, sizeof(*drop));
 
 	for (i = 0; i < n; i++)
-		v[i] = (struct by_id){ str_or(d->services.item[i].id, ""), i };
+		v[i] = (struct by_id){ str_or(d->services.item[i].id, ""), "", i };
 	find_repeated(v, n, drop, "service", &d->service_at, &d->repeated,
 	    warnings);
 	for (i = 0; i < n; i++) {
@@ -209,7 +212,8 @@ drop_repeated_checks(struct defs *d, struct strs *warnings)
 	bool *drop = xcalloc(n + 1, sizeof(*drop));
 
 	for (i = 0; i < n; i++)
-		v[i] = (struct by_id){ str_or(d->checks.item[i].id, ""), i };
+		v[i] = (struct by_id){ str_or(d->checks.item[i].id, ""),
+		    str_or(d->checks.item[i].service_id, ""), i };
 	find_repeated(v, n, drop, "check", &d->check_at, &d->repeated,
 	    warnings);
 	for (i = 0; i < n; i++) {

@@ -488,6 +488,24 @@ def checks_and_maintenance():
     for p in "?replace-existing-checks", "?replace-existing-checks=false", "?replace-existing-checks=0", "":
         yield "PUT", "/v1/agent/service/register" + p, {"Name": "web", "Check": {"TTL": "2h", "Name": "new"}}
         yield from after[:1]
+    # Both agents ignore the parameter "case", which differential.except matches.
+    yield "PUT", "/v1/agent/service/maintenance/web?enable=true"
+    yield "PUT", "/v1/agent/service/register?replace-existing-checks", {"Name": "web"}
+    yield "GET", "/v1/agent/checks?case=maintenance"
+    yield "PUT", "/v1/agent/service/deregister/web"
+    for name in "blue", "green":
+        yield "PUT", "/v1/agent/service/register", {"Name": name, "Check": {"CheckID": "t", "TTL": "1h"}}
+    yield "PUT", "/v1/agent/check/pass/t"
+    yield "GET", "/v1/agent/checks?case=two-services"
+    yield "PUT", "/v1/agent/service/deregister/blue"
+    yield from after[:1]
+    yield "PUT", "/v1/agent/service/register", {"Name": "red", "Check": {"CheckID": "t", "TTL": "2h"}}
+    yield "GET", "/v1/agent/checks?case=two-tests"
+    for name in "green", "red":
+        yield "PUT", "/v1/agent/service/deregister/" + name
+    yield "PUT", "/v1/agent/service/register", {
+        "Name": "both", "Checks": [{"CheckID": "t", "TTL": "1h"}, {"CheckID": "t", "TTL": "2h"}]}
+    yield "GET", "/v1/agent/checks?case=one-request"
 
 
 CATALOG_KEYS = ("Node", "Address", "Datacenter", "ID", "TaggedAddresses", "TaggedAddresses.lan", "NodeMeta",

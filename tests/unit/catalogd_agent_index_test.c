@@ -142,7 +142,8 @@ rank(const char *status)
 static unsigned
 reachable(struct agent *a, struct local_check *alias)
 {
-	struct local_check	*queue[CHECKS] = { alias }, *c;
+	/* Each ID can belong to every service, and to the node. */
+	struct local_check	*queue[CHECKS * (SERVICES + 1)] = { alias }, *c;
 	size_t			 n = 1, k;
 	unsigned		 worst = 0;
 

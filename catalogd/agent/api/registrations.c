@@ -22,6 +22,7 @@
 #include "catalogd/ports/ports.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
+#include "catalogd/agent/second_id.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -723,10 +724,8 @@ deregister_check(struct api_request *r)
 }
 
 static int
-update_check(struct api_request *r)
+update_one_check(struct api_request *r, const struct agent_update *q)
 {
-	const struct agent_update	*q = r->body;
-
 	/* What is no status is an error whoever says it. */
 	if (check_status_valid(q->status) && judge_check_change(r->api->agent,
 	    r->acl, q->id, &r->err) == -1)
@@ -736,6 +735,22 @@ update_check(struct api_request *r)
 		return -1;
 	shared_copy_renewed(r, q->id);
 	return 0;
+}
+
+/* A heartbeat reaches each check that was given the ID, if the caller may. */
+static int
+update_check(struct api_request *r)
+{
+	const struct agent_update	*q = r->body;
+	struct agent_update		 second = *q;
+	struct local_check		*c = NULL;
+	bool				 updated = false;
+
+	while ((c = second_id_next_ttl(r->api->agent, q->id, c)) != NULL) {
+		second.id = c->chk.check_id;
+		updated |= update_one_check(r, &second) == 0;
+	}
+	return update_one_check(r, q) == 0 || updated ? 0 : -1;
 }
 
 static int

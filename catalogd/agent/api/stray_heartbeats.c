@@ -5,6 +5,7 @@
 
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/api/stray_heartbeats.h"
+#include "catalogd/agent/second_id.h"
 #include "common/privsep/condition.h"
 
 /* An application may send one or two after it has deregistered. */
@@ -19,7 +20,8 @@ stray_heartbeats_note(const struct api_request *r, const char *check_id)
 	struct agent		*a = r->api->agent;
 
 	if (!r->caller->other_host || a->cat.shared_registrations ||
-	    agent_check_find(a, check_id) != NULL)
+	    agent_check_find(a, check_id) != NULL ||
+	    second_id_next_ttl(a, check_id, NULL) != NULL)
 		return;
 	if (s->count == 0 || r->now - s->last_ms > PAUSE_MS)
 		*s = (struct stray_heartbeats){ .first_ms = r->now };
