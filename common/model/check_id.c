@@ -1,7 +1,6 @@
 /*
  * Second IDs of checks; see check_id.h.
  */
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -65,18 +64,16 @@ char *
 check_id_first(const struct health_check *chk)
 {
 	const char	*id = str_or(chk->check_id, "");
-	size_t		 len = strlen(id);
+	const char	*tilde = strrchr(id, '~');
 	char		*suffix, *first;
 
 	if (strstr(id, SEPARATOR) == NULL)
 		return NULL;
 	suffix = check_id_second("", chk->service_id);
-	if ((first = strip_suffix(id, len, suffix)) == NULL) {
-		while (isdigit((unsigned char)id[len - 1]))
-			len--;
-		if (id[len - 1] == '~')
-			first = strip_suffix(id, len - 1, suffix);
-	}
+	first = strip_suffix(id, strlen(id), suffix);
+	if (first == NULL && tilde != NULL &&
+	    strspn(tilde + 1, "0123456789") == strlen(tilde + 1))
+		first = strip_suffix(id, (size_t)(tilde - id), suffix);
 	free(suffix);
 	return first;
 }

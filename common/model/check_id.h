@@ -32,7 +32,7 @@ void service_def_name_checks(struct service_def *);
  */
 void service_def_separate_checks(struct service_def *,
     const struct service_def *other);
-/* Returns true if the check has a second ID, and the service defines it anew. */
+/* Returns true if the check has a second ID, and the service defines it again. */
 bool service_def_replaces(const struct service_def *, const struct health_check *);
 
 #endif

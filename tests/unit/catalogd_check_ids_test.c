@@ -1,6 +1,6 @@
 /*
  * Check IDs that several services use.  Seeded random registrations, reloads and
- * restarts must never take a check from an instance unless somebody removes it.
+ * restarts must never take a check from an instance unless a request removes it.
  */
 #include <strings.h>
 
@@ -16,7 +16,7 @@
 
 static const char *const names[] = { "a", "b", "c", "d" };
 
-/* A check that an instance was given, and that nobody has removed. */
+/* A check that an instance was given, and that has not been removed. */
 struct promise {
 	char	service[32], id[8];
 	int	port;
