@@ -57,6 +57,7 @@ virtual_insert(struct store *s, const char *service, uint32_t offset,
 {
 	struct virtual_row *row;
 
+	progress();
 	if (find_service(s, service) != NULL || find_offset(s, offset) != NULL)
 		return NULL;
 	row = xcalloc(1, sizeof(*row));
@@ -179,10 +180,12 @@ sweep_unused(struct store *s)
 	size_t			 unused = 0;
 
 	RB_FOREACH_REVERSE_SAFE(row, virtual_offsets, &s->virtuals.offsets,
-	    next)
+	    next) {
+		progress();
 		if (!store_service_in_mesh(s, row->service) &&
 		    ++unused > VIRTUAL_UNUSED_MAX)
 			remove_row(s, row);
+	}
 }
 
 /* The counter begins again after 268 million assignments. */

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "common/base/progress.h"
 #include "common/snapshot/archive.h"
 #include "common/codec/json.h"
 #include "common/base/util.h"
@@ -477,11 +478,18 @@ archive_in_feed(struct archive_in *a, const uint8_t *p, size_t n)
 static bool
 digest_is(const struct wbuf *b, const uint8_t *want)
 {
-	uint8_t		is[EVP_MAX_MD_SIZE];
-	unsigned	n;
+	EVP_MD_CTX	*ctx = EVP_MD_CTX_new();
+	uint8_t		 is[EVP_MAX_MD_SIZE];
+	unsigned	 n = 0;
+	bool		 ok;
 
-	return EVP_Digest(b->p, b->len, is, &n, EVP_sha256(), NULL) == 1 &&
-	    n == DIGEST && memcmp(is, want, DIGEST) == 0;
+	ok = ctx != NULL && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1;
+	for (size_t off = 0; ok && off < b->len; off += PROGRESS_BYTES)
+		ok = EVP_DigestUpdate(ctx, b->p + off,
+		    progress_piece(b->len - off)) == 1;
+	ok = ok && EVP_DigestFinal_ex(ctx, is, &n) == 1;
+	EVP_MD_CTX_free(ctx);
+	return ok && n == DIGEST && memcmp(is, want, DIGEST) == 0;
 }
 
 /* "hex  name": case and amount of space do not matter. */
