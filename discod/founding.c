@@ -50,6 +50,7 @@ founding_configure(struct parent *p)
 	if (!a->server || a->read_replica || a->dev || standby_has_log(p))
 		return;
 	if (p->cfg.bootstrap_error != NULL) {
+		a->bootstrap = false;
 		a->bootstrap_expect = 0;
 		return;
 	}

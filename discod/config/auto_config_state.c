@@ -179,6 +179,13 @@ check_servers(const struct build *b)
 			    s->item[i]);
 }
 
+/* A client whose file has become empty can run on what it has stored. */
+static bool
+has_lost_token(const struct config *c)
+{
+	return c->has_kept && c->lost.n > 0;
+}
+
 void
 kept_rules(const struct build *b)
 {
@@ -204,7 +211,7 @@ kept_rules(const struct build *b)
 		problem(b->p, where, "auto_config.enabled requires a CA to "
 		    "verify the servers; set ca_file or ca_path");
 	else if (v_str(v, KEY_AUTO_CONFIG_TOKEN) == NULL &&
-	    v_str(v, KEY_AUTO_CONFIG_FILE) == NULL)
+	    v_str(v, KEY_AUTO_CONFIG_FILE) == NULL && !has_lost_token(b->c))
 		problem(b->p, where, "One of auto_config.intro_token, "
 		    "auto_config.intro_token_file or the CONSUL_INTRO_TOKEN "
 		    "environment variable must be set to enable auto_config");

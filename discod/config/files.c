@@ -217,7 +217,7 @@ sources_skip(struct sources *s, struct source *src, struct strs *warnings)
 	strs_add(&s->skipped, src->file);
 }
 
-/* A device such as /dev/null only stands in for a file. */
+/* A device such as /dev/null is only a substitute for a file. */
 static void
 read_named(struct sources *s, const char *path, const struct strs *paths,
     enum syntax syntax, struct strs *warnings, struct problems *p)

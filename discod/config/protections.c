@@ -23,6 +23,7 @@ static const enum key protections[] = {
 	KEY_HTTPS_MIN, KEY_HTTPS_SUITES, KEY_HTTPS_IN,
 	KEY_GRPC_CA_FILE, KEY_GRPC_CA_PATH, KEY_GRPC_CERT, KEY_GRPC_KEY,
 	KEY_GRPC_MIN, KEY_GRPC_SUITES, KEY_GRPC_IN,
+	KEY_TLS_CURVES, KEY_RPC_CURVES, KEY_HTTPS_CURVES,
 	KEY_AUTO_ENCRYPT, KEY_AUTO_CONFIG_CLIENT,
 	KEY_LAN_CIDRS, KEY_WAN_CIDRS, KEY_HTTP_WRITE_FROM, KEY_HTTP_BLOCK,
 	KEY_DNS_ACL, KEY_CHECK_TARGETS, KEY_AUTO_ENCRYPT_ALLOW_DNS,
@@ -291,8 +292,8 @@ protections_check_acls(struct config *c)
 	for (size_t i = 0; i < c->held_back.n; i++) {
 		const struct str_pair *held = &c->held_back.item[i];
 
-		if (!v_bool(v, KEY_ACL_ENABLED) || (str_equal(held->val, policy) &&
-		    !is_deny(v, KEY_ACL_DEFAULT)))
+		if (!v_bool(v, KEY_ACL_ENABLED) ||
+		    (str_equal(held->val, policy) && !is_deny(v, KEY_ACL_DEFAULT)))
 			report_ignored(c, held->key, held->val, "this host has "
 			    "always used only the last acl block of the file; "
 			    "to apply it, merge the blocks");

@@ -88,7 +88,7 @@ template_is_placeholder(const struct values *v, enum key key)
 	    is_placeholder(v_str(v, key));
 }
 
-/* These two tokens would give permissions to whoever guesses them. */
+/* These two tokens would give permissions to any client that guesses them. */
 static void
 report_placeholder(struct config *c, enum key key, bool expanded)
 {

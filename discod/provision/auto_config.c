@@ -46,6 +46,9 @@ read_token(const struct values *v, char **token)
 	*token = xstrdup(v_str(v, KEY_AUTO_CONFIG_TOKEN));
 	if (*token != NULL)
 		return NULL;
+	if (path == NULL)
+		return xstrdup("auto_config.intro_token is not set; restore the "
+		    "file that had it");
 	if ((*token = secret_read(path, &reason)) != NULL)
 		(*token)[strcspn(*token, BLANK)] = '\0';
 	else

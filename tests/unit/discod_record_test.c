@@ -81,8 +81,10 @@ denies(const struct config *c)
 }
 
 #define START(options)		ck_assert_msg(starts(options), "%s", err)
-#define START_CLOSED(options)	do { START(options); ck_assert(denies(&cfg)); } while (0)
-#define START_OPEN(options)	do { START(options); ck_assert(!denies(&cfg)); } while (0)
+#define START_CLOSED(options)	\
+	ck_assert_msg(starts(options) && denies(&cfg), "%s", err)
+#define START_OPEN(options)	\
+	ck_assert_msg(starts(options) && !denies(&cfg), "%s", err)
 #define REFUSED(options, cause)	\
 	ck_assert_msg(!starts(options) && strstr(err, cause) != NULL, "%s", err)
 
@@ -152,6 +154,23 @@ START_TEST(protections_last_until_the_empty_file_is_deleted)
 	START_OPEN("");
 	put("conf/acl.hcl", "");
 	START_OPEN("");
+}
+END_TEST
+
+START_TEST(a_mistyped_key_of_any_tls_block_is_refused)
+{
+	static const char *const blocks[] = {
+		"defaults", "internal_rpc", "https", "grpc"
+	};
+	char	*text;
+
+	for (size_t i = 0; i < NELEM(blocks); i++) {
+		xasprintf(&text, "tls { %s { verify_incomming = true } }",
+		    blocks[i]);
+		put("conf/tls.hcl", text);
+		REFUSED("", "invalid config key");
+		free(text);
+	}
 }
 END_TEST
 
@@ -384,6 +403,7 @@ main(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, no_cut_of_a_file_opens_the_agent);
 	tcase_add_test(tc, protections_last_until_the_empty_file_is_deleted);
+	tcase_add_test(tc, a_mistyped_key_of_any_tls_block_is_refused);
 	tcase_add_test(tc, an_empty_object_is_intended);
 	tcase_add_test(tc, only_a_new_setting_replaces_a_lost_one);
 	tcase_add_test(tc, another_extension_is_a_mistake_but_a_suffix_is_not);
