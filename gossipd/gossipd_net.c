@@ -612,7 +612,8 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 		return;
 	}
 	s = session_new(p, SESS_IN, ss);
-	s->outside = outsiders_restricted(p, &from) && socket_path_is_public(fd);
+	s->outside = outsiders_restricted(p, &from) &&
+	    socket_path_is_public(fd);
 	s->stream = stream_new(p->g->ev, fd, &session_ops, s);
 	stream_limit(s->stream, s->p->layers.frame_max + FRAME_SLACK);
 	stream_deadline(s->stream, pool_exchange_ms(p));

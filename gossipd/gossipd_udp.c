@@ -117,7 +117,8 @@ on_readable(struct ev_io *io, int fd, int events, void *arg)
 	do {
 		for (i = 0; i < UDP_BATCH; i++) {
 			u->hdr[i].msg_hdr.msg_namelen = sizeof(u->from[i]);
-			u->hdr[i].msg_hdr.msg_controllen = sizeof(u->control[i]);
+			u->hdr[i].msg_hdr.msg_controllen =
+			    sizeof(u->control[i]);
 		}
 		n = recvmmsg(fd, u->hdr, UDP_BATCH, MSG_DONTWAIT, NULL);
 		if (n == -1 && errno != EAGAIN && errno != EINTR &&

@@ -36,8 +36,8 @@ judge_ping(struct rbuf *r)
 }
 
 /*
- * A state does not name its sender.  The sender is the live member at the source
- * address if there is one.  Otherwise it can be any live member.
+ * A state does not name its sender.  The sender is the live member at the
+ * source address if there is one.  Otherwise it can be any live member.
  */
 static enum outsider_verdict
 judge_state(const struct gaddr *from, struct rbuf *r)
@@ -50,7 +50,8 @@ judge_state(const struct gaddr *from, struct rbuf *r)
 	if (rb_ok(r) && h.nodes == 0)
 		return OUTSIDER_LOOKS;
 	for (uint64_t i = 0; rb_ok(r) && i < h.nodes; i++) {
-		if (!swim_state_member(r, &member) || member.state != SWIM_ALIVE)
+		if (!swim_state_member(r, &member) ||
+		    member.state != SWIM_ALIVE)
 			continue;
 		if (gaddr_same_ip(&member.addr, from))
 			return OUTSIDER_REFUSED;

@@ -1,8 +1,8 @@
 /*
  * The rule for gossip between two public addresses, in a pool that
  * config_keep_private() has marked.  The sender must advertise a private
- * address.  This keeps out an agent on the Internet, but not an attacker, who can
- * claim any address.
+ * address.  This keeps out an agent on the Internet, but not an attacker, who
+ * can claim any address.
  */
 #ifndef GOSSIPD_OUTSIDERS_H
 #define GOSSIPD_OUTSIDERS_H
@@ -11,8 +11,9 @@
 
 /* The reason for the log, and for the sender of a stream. */
 #define OUTSIDER_REFUSAL \
-	"an agent without ACLs, a gossip key or bind_addr accepts only members " \
-	"with private addresses at its public address; use its private address"
+	"an agent without ACLs, a gossip key or bind_addr accepts only " \
+	"members with private addresses at its public address; use its " \
+	"private address"
 
 enum outsider_verdict {
 	OUTSIDER_REFUSED,

@@ -548,9 +548,9 @@ refuses_public(struct serve *s, int fd, const struct sockaddr_storage *addr)
 		return false;
 	if (ev_now(s->ev) >= s->public_warn_ms) {
 		s->public_warn_ms = ev_now(s->ev) + WARN_MS;
-		log_warnx("client %s: closed: this server has no ACLs or gossip "
-		    "key, so it does not serve public addresses at its public "
-		    "address; to allow that, set bind_addr",
+		log_warnx("client %s: closed: this server has no ACLs or "
+		    "gossip key, so it does not serve public addresses at its "
+		    "public address; to allow that, set bind_addr",
 		    addr_text(addr, text, sizeof(text)));
 	}
 	return true;

@@ -224,7 +224,7 @@ on_phase_timeout(void *arg)
 	(void)shutdown(c->fd, SHUT_RDWR);
 }
 
-/* Returns the timeout of a phase in nanoseconds.  It is positive if it is set. */
+/* Returns the timeout of a phase in nanoseconds, which is positive if set. */
 static int64_t
 phase_timeout(const struct conf_http *h, enum conn_phase phase)
 {
@@ -237,7 +237,7 @@ phase_timeout(const struct conf_http *h, enum conn_phase phase)
 	    phase == PHASE_RESPONSE ? h->write_timeout : 0;
 }
 
-/* A handler has no timeout, so that a blocking query lasts as long as it asks. */
+/* A handler has no timeout, so a blocking query lasts as long as it asks. */
 void
 conn_enter(struct conn *c, enum conn_phase phase)
 {

@@ -285,7 +285,7 @@ client_shows_errors(const struct request *r)
 	return field(r, "X-Disco-Explain") != NULL;
 }
 
-/* See CALL_VETTED.  server.c has refused a client without a good certificate. */
+/* See CALL_VETTED.  server.c has already verified the certificate. */
 static bool
 is_vetted(const struct request *r)
 {

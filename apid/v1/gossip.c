@@ -339,7 +339,7 @@ local_only(struct request *r, bool *out)
 	return 0;
 }
 
-/* A client lists its pool's keys itself only if the servers do not protect them. */
+/* A client lists the keys itself only if the servers do not protect them. */
 static void
 keyring_probed(struct request *r, const uint8_t *body, size_t len)
 {

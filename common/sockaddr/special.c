@@ -85,7 +85,7 @@ socket_path_is_public(int fd)
 	if (getsockname(fd, (struct sockaddr *)&to, &to_len) == -1 ||
 	    !addr_is_public(&to))
 		return false;
-	/* After a reset, the peer is unknown, but its data is still readable. */
+	/* After a reset the peer is unknown, but its data is readable. */
 	return getpeername(fd, (struct sockaddr *)&from, &from_len) == -1 ||
 	    addr_path_is_public(&from, &to);
 }

@@ -146,7 +146,7 @@ differs(const struct values *v, const char *name, const char *usual)
 	return !same;
 }
 
-/* Returns the bits of the built-in CA's key, or 0 if it cannot generate that. */
+/* Returns the bits of the built-in CA's key, or 0 if it cannot make it. */
 static unsigned
 key_bits(const struct values *v)
 {

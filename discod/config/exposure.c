@@ -46,8 +46,8 @@ weakness(const struct config *c, const struct listen_addr *l)
 		return gossip_is_encrypted(c) ? NULL :
 		    "accepts gossip that is not encrypted";
 	if (l->kind == SOCK_RPC_TCP)
-		return c->rpc.tls.verify_incoming || c->rpc.private_only ? NULL :
-		    "accepts RPC connections without a certificate";
+		return c->rpc.tls.verify_incoming || c->rpc.private_only ?
+		    NULL : "accepts RPC connections without a certificate";
 	if (!is_api(l) || denies ||
 	    (l->kind != SOCK_SIDECAR_TCP && c->http.allow_write_from.n > 0) ||
 	    (l->kind == SOCK_HTTPS_TCP && c->http.tls.verify_incoming))
