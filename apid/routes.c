@@ -263,7 +263,7 @@ static const struct route routes[] = {
 	{ "/v1/acl/token/", M_GET | M_PUT | M_DELETE | R_READ | R_LOGGED |
 	    R_SECRET_TAIL, JUDGED, ep_acl_token, "token" },
 	{ "/v1/disco/acl/explain/", M_GET, ACL_READ, ep_acl_explain, NULL },
-	{ PATH_AUTHORIZE, M_POST, JUDGED, ep_acl_authorize,
+	{ "/v1/internal/acl/authorize", M_POST, JUDGED, ep_acl_authorize,
 	    NULL },
 	{ "/v1/agent/token/", M_PUT | R_LOGGED, AGENT_WRITE, ep_agent_token,
 	    NULL },
@@ -433,8 +433,12 @@ refuse_on_sidecar_port(struct request *r)
 static bool
 refuse_write_of_watch(struct request *r)
 {
-	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET ||
-	    strcmp(r->path, PATH_AUTHORIZE) == 0)
+	const struct route	*t;
+
+	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET)
+		return false;
+	if ((t = route_find(r->apid, r->path)) != NULL &&
+	    t->fn == ep_acl_authorize)
 		return false;
 	reply_text(r, 403, "A watch can only read");
 	return true;

@@ -44,7 +44,6 @@ void params_write(const struct params *, struct wbuf *);
 char *path_clean(const char *path);
 
 #define PATH_KV "/v1/kv/"
-#define PATH_AUTHORIZE "/v1/internal/acl/authorize"
 
 /*
  * Returns true if the path ends in a key, which must not be cleaned.  The ID of

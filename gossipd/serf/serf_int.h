@@ -65,7 +65,7 @@ struct serf {
 	size_t			 count[MEMBER_FAILED + 1];
 	TAILQ_HEAD(intent_list, intent) intents;
 	RB_HEAD(intent_tree, intent) intent_names;
-	unsigned		 nintents;
+	unsigned		 nintents, nasked;
 
 	struct serf_clocks	 clock;
 	uint64_t		 event_min, query_min;
@@ -73,7 +73,6 @@ struct serf {
 	struct query_slot	**queries;	/* event, no query so far */
 	size_t			 event_bytes;
 	TAILQ_HEAD(, serf_query) asked;		/* our own queries under way */
-	unsigned		 nasked;
 	LIST_HEAD(, key_ask)	 key_asks;
 	TAILQ_HEAD(, key_change) key_changes;	/* the first is being saved */
 	size_t			 nkey_changes;

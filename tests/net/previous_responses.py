@@ -20,6 +20,7 @@ RANDOM = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|([0-9a-f]{2}:){19
 # The lines that may differ.  NEWS must list each of these changes.
 CORRECTED = re.compile("""
     (operator/feature|internal/service-virtual-ip|/api/)\\S*\\ (text|header)  # the 404 has a reason
+    |agent/(members|self)\\ json\\ \\S*Tags.disco_cluster  # servers name their cluster
 """, re.X)
 # What to ask for, where a route takes a name.
 NAMES = {"kv/": "k", "query/": "q/explain", "config/": "service-defaults/web",
