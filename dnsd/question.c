@@ -348,8 +348,10 @@ read_srv_query(struct question *q, const struct labels *l, size_t n)
 	if (n < 2 || !underlined(l, 0) || l->at[0][0] == 1) {
 		q->form = FORM_SRV_DOTTED;
 		read_query(q, l, n);
-	} else if (join(l, 0, n - 1, 1, q->name, &q->name_len) == 0)
+	} else if (join(l, 0, n - 1, 1, q->name, &q->name_len) == 0) {
+		q->form = FORM_SRV;
 		q->kind = Q_QUERY;
+	}
 }
 
 /* Labels left of the domain. */

@@ -84,8 +84,8 @@ void zone_add_view(struct zone *, struct zone_part *,
     const struct answer_conf *, const struct view *, const char *name,
     presence_fn *, void *arg);
 /*
- * The same for one instance of a service.  If the service fits and no instance
- * has a host name, its records are those of its instances.
+ * The same for one instance of a service.  If the service fits, has equal
+ * weights and has no host names, its records are those of its instances.
  */
 void zone_add_instance(struct zone *, struct zone_part *,
     const struct answer_conf *, const struct view *, const struct inst *,

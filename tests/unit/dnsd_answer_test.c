@@ -197,6 +197,145 @@ START_TEST(weights_of_nothing_are_alike)
 }
 END_TEST
 
+/* The caller is in 10.0.0.0/24, and glibc there prefers 10.0.0.3. */
+static void
+setup_caller(struct world *w, enum view_kind kind, const int *weights)
+{
+	static const uint8_t	loopback[] = { 127, 0, 0, 1 };
+	struct strs		subnets = { 0 };
+
+	setup(w, false);
+	strs_add(&subnets, "10.0.0.3/24");
+	ck_assert_int_eq(nets_set(&w->conf.subnets, &subnets), 0);
+	strs_clear(&subnets);
+	w->answerer.client = loopback;
+	w->answerer.client_len = sizeof(loopback);
+	instances(w, kind, false, weights, 3);
+}
+
+/* Returns how many of 1,000 answers lack an address, which must be .3. */
+static unsigned
+omissions(struct world *w, const char *name, uint16_t type, bool udp,
+    uint16_t size)
+{
+	unsigned	n = 0;
+
+	for (unsigned i = 0; i < 1000; i++) {
+		ask_by(w, name, type, udp, size);
+		if (records(w, DNS_T_A) == 3)
+			continue;
+		ck_assert_uint_eq(records(w, DNS_T_A), 2);
+		ck_assert_uint_eq(address(w, 0, NULL) + address(w, 1, NULL), 3);
+		n++;
+	}
+	return n;
+}
+
+START_TEST(only_glibc_loses_a_light_instance)
+{
+	static const int	weights[] = { 45, 45, 10 };
+	static const char	web[] = "web.service.consul";
+	struct world		w;
+
+	setup_caller(&w, VIEW_SERVICE, weights);
+	for (uint16_t size = 0; size <= 1200; size += 1200)
+		ck_assert_int_le(abs((int)omissions(&w, web, DNS_T_A, true,
+		    size) - 900), 40);
+	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, true, 512), 0);
+	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, true, 1232), 0);
+	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, false, 0), 0);
+	ck_assert_uint_eq(omissions(&w, web, DNS_T_ANY, true, 0), 0);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(light_instances_have_a_third_of_the_top_and_a_quarter_of_the_sum)
+{
+	static const struct {
+		int	weights[3];
+		bool	omitted;
+	} cases[] = {
+		{ { 30, 30, 10 }, true }, { { 30, 30, 11 }, false },
+		{ { 30, 0, 10 }, true }, { { 30, 1, 10 }, false },
+		{ { 1, 1, 0 }, true }, { { 0, 0, 0 }, false },
+		{ { 7, 7, 7 }, false }, { { 1, 30, 30 }, false }
+	};
+	struct world	w;
+
+	for (size_t k = 0; k < NELEM(cases); k++) {
+		setup_caller(&w, VIEW_SERVICE, cases[k].weights);
+		ck_assert_msg((omissions(&w, "web.service.consul", DNS_T_A,
+		    true, 0) > 0) == cases[k].omitted, "case %zu", k);
+		teardown(&w);
+	}
+}
+END_TEST
+
+START_TEST(a_prepared_query_omits_a_light_instance_unless_it_has_an_order)
+{
+	static const int	weights[] = { 45, 45, 10 };
+	static const char	pq[] = "pq.query.consul";
+	struct world		w;
+
+	setup_caller(&w, VIEW_QUERY, weights);
+	ck_assert_uint_gt(omissions(&w, pq, DNS_T_A, true, 0), 0);
+	w.view->ordered = true;
+	ck_assert_uint_eq(omissions(&w, pq, DNS_T_A, true, 0), 0);
+	teardown(&w);
+}
+END_TEST
+
+/* Returns the sum of the weights in the SRV records of two instances. */
+static unsigned
+srv_weights(const char *name, int first, int second)
+{
+	struct world	w;
+	struct dns_walk	walk;
+	struct dns_rr	rr;
+	unsigned	sum = 0;
+	struct msg_view	m = {
+		.kind = strstr(name, ".query.") ? VIEW_QUERY : VIEW_SERVICE
+	};
+
+	setup(&w, false);
+	for (int port = 1; port <= 2; port++) {
+		struct view_entry *e = VEC_ADD(&m.entries);
+
+		str_set(&e->node, "n");
+		str_set(&e->address, "10.0.0.1");
+		e->port = port;
+		e->weight = port == 1 ? first : second;
+	}
+	w.view = view_new(&m, &w.conf.zone);
+	schema_clear(&msg_view_schema, &m);
+	ask(&w, name, DNS_T_SRV);
+	ck_assert_uint_eq(records(&w, DNS_T_SRV), 2);
+	ck_assert_int_eq(dns_walk_start(&walk, w.out, w.len), 0);
+	while (dns_walk_next(&walk, &rr))
+		if (rr.type == DNS_T_SRV)
+			sum += dns_get16(rr.data + 2);
+	teardown(&w);
+	return sum;
+}
+
+START_TEST(srv_weights_are_scaled_in_the_form_of_rfc_2782)
+{
+	static const char	web[] = "_web._tcp.service.consul";
+
+	ck_assert_uint_eq(srv_weights(web, 1, 1), 2);
+	ck_assert_uint_eq(srv_weights(web, 1, 0), 1);
+	ck_assert_uint_eq(srv_weights(web, 2, 2), 4 * 256);
+	ck_assert_uint_eq(srv_weights(web, 255, 1), 256 * 256);
+	ck_assert_uint_eq(srv_weights(web, 256, 1), 257 * 255);
+	ck_assert_uint_eq(srv_weights(web, 11520, 2560), 14080 * 5);
+	ck_assert_uint_eq(srv_weights(web, 65535, 1), 65536);
+	ck_assert_uint_eq(srv_weights("_web._tcp.consul", 9, 1), 2560);
+	ck_assert_uint_eq(srv_weights("_pq._tcp.query.consul", 9, 1), 2560);
+	ck_assert_uint_eq(srv_weights("web.service.consul", 9, 1), 10);
+	ck_assert_uint_eq(srv_weights("pq.query.consul", 9, 1), 10);
+}
+END_TEST
+
 START_TEST(order_of_a_prepared_query_is_kept_if_it_means_something)
 {
 	static const int	weights[] = { 1, 1, 1 };
@@ -594,6 +733,10 @@ UNIT_MAIN("dnsd_answer",
     a_port_is_selected_by_its_name,
     first_address_is_drawn_by_weight,
     weights_of_nothing_are_alike,
+    only_glibc_loses_a_light_instance,
+    light_instances_have_a_third_of_the_top_and_a_quarter_of_the_sum,
+    a_prepared_query_omits_a_light_instance_unless_it_has_an_order,
+    srv_weights_are_scaled_in_the_form_of_rfc_2782,
     order_of_a_prepared_query_is_kept_if_it_means_something,
     an_ipv4_address_may_be_written_as_ipv6,
     every_target_has_its_address_though_it_is_the_same,

@@ -265,6 +265,40 @@ START_TEST(a_service_is_there_under_each_of_its_names)
 }
 END_TEST
 
+/* Returns the weight in the name's only SRV record. */
+static unsigned
+srv_weight(const char *name)
+{
+	struct zone_diff	d;
+	uint8_t			wire[DNS_NAME_MAX];
+	size_t			n = dns_name_from_text(name, wire);
+	unsigned		weight = 0;
+
+	zone_whole(z, &d);
+	for (size_t i = 0; i < d.nadded; i++)
+		if (memcmp(d.added[i]->wire, wire, n) == 0 &&
+		    dns_get16(d.added[i]->wire + n) == DNS_T_SRV)
+			weight = dns_get16(d.added[i]->wire + n + 12);
+	zone_unpin(z, &d);
+	return weight;
+}
+
+START_TEST(weights_are_scaled_as_in_answers)
+{
+	struct zone_part	p = { 0 };
+	struct view		*v = service("10.0.0.9");
+
+	v->inst[0].weight = 45;
+	zone_add_view(z, &p, &conf, v, "web", only_db, NULL);
+	zone_commit(z, 1);
+	ck_assert_uint_eq(srv_weight("web.service.consul"), 45);
+	ck_assert_uint_eq(srv_weight("_web._tcp.service.consul"), 45 * 256);
+	ck_assert_uint_eq(srv_weight("_web._blue.service.consul"), 45 * 256);
+	zone_drop(z, &p);
+	view_free(v);
+}
+END_TEST
+
 START_TEST(a_service_cannot_appear_under_the_names_of_another)
 {
 	struct zone_part	p = { 0 };
@@ -353,6 +387,7 @@ main(void)
 	tcase_add_test(c, chosen_records_do_not_share_a_bucket);
 	tcase_add_test(c, records_stay_while_they_are_read);
 	tcase_add_test(c, a_service_is_there_under_each_of_its_names);
+	tcase_add_test(c, weights_are_scaled_as_in_answers);
 	tcase_add_test(c, a_service_cannot_appear_under_the_names_of_another);
 	tcase_add_test(c, a_name_as_address_stands_alone);
 	tcase_add_test(c, no_name_becomes_a_wildcard);
