@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/catalogd_hints.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/probe.h"
 #include "catalogd/handlers.h"
@@ -51,6 +52,7 @@ catalogd_on_result(struct catalogd *c, const struct imsg *im)
 	if (!imsg_read(im, &msg_result_schema, &r))
 		return;
 	agent_result(c->agent, &r, ev_now(c->ev));
+	hints_result(c, str_or(r.id, ""));
 	schema_clear(&msg_result_schema, &r);
 }
 

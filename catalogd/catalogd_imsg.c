@@ -2,6 +2,7 @@
  * catalogd's links to the other daemons, and the dispatch of their messages.
  */
 #include "catalogd/catalogd_dns.h"
+#include "catalogd/catalogd_hints.h"
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_mesh.h"
 #include "catalogd/catalogd_notes.h"
@@ -43,6 +44,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		catalogd_mesh_link(c);
 	externals_link(c->externals, peer);
 	externals_link(c->shared_checks, peer);
+	hints_link(c, peer, l);
 	switch (peer) {
 	case PROC_RPCD:
 		route_rpcd(c->route, l);
@@ -98,6 +100,7 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 		return;
 	}
 	link_calls_lost(c->calls, peer);
+	hints_link(c, peer, NULL);
 	if (peer == PROC_RPCD) {
 		route_rpcd(c->route, NULL);
 		set_silent(c, false);
@@ -195,6 +198,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_NOTES:
 		notes_heard(c, m);
+		break;
+	case IMSG_HINTS:
+		hints_heard(c, m);
 		break;
 	case IMSG_MEMBERS_BEGIN:
 		catalogd_on_members_begin(c);

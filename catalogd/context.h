@@ -71,6 +71,7 @@ struct catalogd {
 	struct ev_timer		*timer;
 	struct ev_timer		*alive;
 	struct notes_own	*notes;		/* what others hear of us */
+	struct hint_relay	*hints;
 	struct leader		*leader;	/* do the servers have one? */
 	struct peer_table	 lan;
 	bool			 silent;	/* no server responds to rpcd */

@@ -129,6 +129,8 @@ on_start(struct child *c, void *arg)
 	    k);
 	if (k->conf.fast_checks)
 		checks_enable_fast(k->checks);
+	else if (k->conf.hints)
+		checks_enable_hints(k->checks);
 	start_external(k, rng_next(&rng));
 	k->fetches = fetches_new(&k->prober.net, k->system, checkd_fetched, k);
 	resolver_link(k->prober.net.resolver, child_link(c, PROC_DNSD));

@@ -26,6 +26,7 @@
 #include "common/privsep/log_budget.h"
 #include "common/privsep/loop_report.h"
 #include "common/proxy/listen_table.h"
+#include "common/types/hint.h"
 
 /*
  * Probes at once; those due wait for their turn.  A slot stands for one
@@ -81,6 +82,7 @@ struct checks {
 	void			*arg;
 	bool			 stopped;
 	bool			 fast;		/* enable_fast_checks */
+	bool			 hints;		/* extra runs give only those */
 	struct listeners	*listeners;	/* or NULL */
 	uint8_t			 reached[(UINT16_MAX + 1) / NBBY];	/* ports */
 };
@@ -219,6 +221,18 @@ checks_free(struct checks *cs)
 
 /* ---- fast checks ---- */
 
+/* Only a listener on this host gets a check a hint. */
+static void
+add_extra_run(struct check *c, uint64_t at_ms)
+{
+	struct checks	*cs = c->checks;
+
+	if (cs->fast)
+		sched_advance(&cs->sched, &c->sched, at_ms);
+	else if (c->watch != NULL && !str_empty(c->last.id))
+		sched_aside(&cs->sched, &c->sched, at_ms);
+}
+
 static void
 on_listener_changed(void *arg)
 {
@@ -228,10 +242,11 @@ on_listener_changed(void *arg)
 
 	if (!fast_listener_changed(&c->fast, now))
 		return;
-	hurry_yield(&c->hurry);
+	if (cs->fast)
+		hurry_yield(&c->hurry);
 	/* A running check is not scheduled, and gets its extra run afterwards. */
 	if (c->sched.slot != 0) {
-		sched_advance(&cs->sched, &c->sched, now);
+		add_extra_run(c, now);
 		arm(cs);
 	}
 }
@@ -244,7 +259,7 @@ on_dialed(const struct msg_check *def, uint16_t port, int fd, void *arg)
 
 	if (fd != -1)
 		setbit(cs->reached, port);
-	if (!cs->fast)
+	if (!cs->fast && !cs->hints)
 		return;
 	c = check_find(cs, def->id);
 	/* Only a run's first connection counts; a redirect leads elsewhere. */
@@ -275,6 +290,13 @@ checks_enable_fast(struct checks *cs)
 		    "a closed port, because NETLINK_SOCK_DIAG is unavailable");
 }
 
+void
+checks_enable_hints(struct checks *cs)
+{
+	cs->listeners = listeners_new(cs->ev, on_listener_changed);
+	cs->hints = cs->listeners != NULL;
+}
+
 /* ---- results ---- */
 
 static void
@@ -283,6 +305,15 @@ send_result(void *arg)
 	struct check	*c = arg;
 
 	c->checks->fn(&c->last, c->checks->arg);
+}
+
+static void
+report_hint(struct check *c, enum hint hint)
+{
+	if (c->last.hint == hint)
+		return;
+	c->last.hint = hint;
+	outbox_add(c->checks->prober->outbox, &c->result);
 }
 
 static void
@@ -302,6 +333,7 @@ report(struct check *c, const char *status, const char *output)
 	str_set(&c->last.status, status);
 	str_set(&c->last.output, output);
 	c->last.latency = c->latency_ns;
+	c->last.hint = HINT_NONE;
 	outbox_add(cs->prober->outbox, &c->result);
 }
 
@@ -418,7 +450,8 @@ apply_result(struct check *c, const char *status, const char *output,
 	else if (status != NULL)
 		log_debug("check %s: %s, but the threshold is not reached yet",
 		    c->def.id, status);
-	sched_advance(&cs->sched, &c->sched,
+	report_hint(c, HINT_NONE);
+	add_extra_run(c,
 	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
 }
 
@@ -455,6 +488,28 @@ on_result(const char *status, const char *output, void *arg)
 	arm(cs);
 }
 
+/* An aside is neither counted nor logged.  It only gives a hint. */
+static void
+on_aside_result(const char *status, const char *output, void *arg)
+{
+	struct check	*c = arg;
+	struct checks	*cs = c->checks;
+	uint64_t	 now = ev_now(cs->ev);
+
+	(void)output;
+	release_slot(c);
+	sched_done(&cs->sched, &c->sched, now);
+	if (str_equal(c->last.status, critical))
+		report_hint(c, str_equal(status, passing) ? HINT_UP : HINT_NONE);
+	else
+		report_hint(c, str_equal(status, critical) ? HINT_DOWN :
+		    HINT_NONE);
+	add_extra_run(c,
+	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
+	hurry_schedule(&c->hurry, &cs->sched, &c->sched, now);
+	arm(cs);
+}
+
 /* ---- runs ---- */
 
 static void
@@ -462,14 +517,17 @@ on_start(void *arg)
 {
 	struct check	*c = arg;
 
-	c->began_ns = ev_hrtime();
 	/* The margin is for execd and dockd, which have their own timers. */
 	c->timeout_at_ms = ev_now(c->checks->ev) +
 	    probe_timeout_ms(&c->def) * 19 / 20;
 	c->dialed = false;
 	fast_run_began(&c->fast);
-	hurry_run_began(&c->hurry);
-	c->probe = probe_start(c->checks->prober, &c->def, on_result, c);
+	if (!c->sched.is_aside) {
+		c->began_ns = ev_hrtime();
+		hurry_run_began(&c->hurry);
+	}
+	c->probe = probe_start(c->checks->prober, &c->def,
+	    c->sched.is_aside ? on_aside_result : on_result, c);
 }
 
 static void
@@ -552,6 +610,11 @@ check_new(struct checks *cs, struct msg_check *def)
 	    c->def.interval > NS_PER_MS ?
 	    (uint64_t)(c->def.interval / NS_PER_MS) : 1000, c->def.failing,
 	    ev_now(cs->ev));
+	/* The restart of a node's helper must not move all of its traffic. */
+	if (cs->hints && !str_empty(c->def.service_id)) {
+		(void)fast_init(&c->fast, &c->def, ev_now(cs->ev));
+		c->fast.retrying = false;	/* until its port changes */
+	}
 	/* A new fast check gets the same early run as a restored one. */
 	if ((cs->fast && fast_init(&c->fast, &c->def, ev_now(cs->ev))) ||
 	    c->def.unconfirmed)
@@ -624,7 +687,7 @@ static void
 run_of(const struct check *c, uint64_t now, struct check_run *r)
 {
 	r->id = xstrdup(c->def.id);
-	r->running = c->probe != NULL;
+	r->running = c->probe != NULL && !c->sched.is_aside;
 	r->runs = c->nruns;
 	r->found = xstrdup(c->found);
 	r->in_row = c->in_row;
@@ -633,7 +696,7 @@ run_of(const struct check *c, uint64_t now, struct check_run *r)
 		r->result_age = (int64_t)(ev_hrtime() - c->found_ns);
 	if (c->began_ns != 0)
 		r->ago = (int64_t)(ev_hrtime() - c->began_ns);
-	if (c->probe == NULL && c->sched.due_ms > now)
+	if (!r->running && c->sched.due_ms > now)
 		r->next = (int64_t)(c->sched.due_ms - now) * NS_PER_MS;
 }
 

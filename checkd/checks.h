@@ -13,8 +13,13 @@ typedef void checks_result_fn(const struct msg_result *, void *arg);
 struct checks *checks_new(struct ev *, struct prober *, uint64_t seed,
     checks_result_fn *, void *arg);
 void checks_free(struct checks *);	/* no callbacks */
-/* Call this before the first check is set, and before the sandbox closes. */
+/*
+ * Gives checks the extra runs of fast.h, which then set either the status or
+ * only a hint.  Call one of these before the first check is set, and before the
+ * sandbox closes.
+ */
 void checks_enable_fast(struct checks *);
+void checks_enable_hints(struct checks *);
 
 /* A whole set begins and ends: what was not in it is gone. */
 void checks_begin(struct checks *);

@@ -1,6 +1,6 @@
 /*
- * The timing rules of enable_fast_checks, which give a check extra runs.  They
- * never set a status.  This file is pure, and times are in milliseconds.
+ * The timing rules of the extra runs that a check gets when its port closes or
+ * opens.  This file is pure, and times are in milliseconds.
  */
 #ifndef CHECKD_FAST_H
 #define CHECKD_FAST_H

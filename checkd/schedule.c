@@ -23,6 +23,13 @@ sched_clear(struct sched *s)
 	memset(s, 0, sizeof(*s));
 }
 
+static uint64_t
+next_ms(const struct sched_entry *e)
+{
+	return e->aside_ms != 0 && e->aside_ms < e->due_ms ? e->aside_ms :
+	    e->due_ms;
+}
+
 static void
 place(struct sched *s, size_t slot, struct sched_entry *e)
 {
@@ -33,7 +40,7 @@ place(struct sched *s, size_t slot, struct sched_entry *e)
 static void
 move_up(struct sched *s, size_t slot, struct sched_entry *e)
 {
-	for (; slot > 1 && s->heap[slot / 2]->due_ms > e->due_ms; slot /= 2)
+	for (; slot > 1 && next_ms(s->heap[slot / 2]) > next_ms(e); slot /= 2)
 		place(s, slot, s->heap[slot / 2]);
 	place(s, slot, e);
 }
@@ -45,9 +52,9 @@ move_down(struct sched *s, size_t slot, struct sched_entry *e)
 
 	for (; (child = 2 * slot) <= s->n; slot = child) {
 		if (child < s->n &&
-		    s->heap[child + 1]->due_ms < s->heap[child]->due_ms)
+		    next_ms(s->heap[child + 1]) < next_ms(s->heap[child]))
 			child++;
-		if (s->heap[child]->due_ms >= e->due_ms)
+		if (next_ms(s->heap[child]) >= next_ms(e))
 			break;
 		place(s, slot, s->heap[child]);
 	}
@@ -76,7 +83,7 @@ sched_remove(struct sched *s, struct sched_entry *e)
 	last = s->heap[s->n--];
 	if (last == e)
 		return;
-	if (slot > 1 && s->heap[slot / 2]->due_ms > last->due_ms)
+	if (slot > 1 && next_ms(s->heap[slot / 2]) > next_ms(last))
 		move_up(s, slot, last);
 	else
 		move_down(s, slot, last);
@@ -88,7 +95,8 @@ sched_add(struct sched *s, struct sched_entry *e, uint64_t interval_ms,
 {
 	e->interval_ms = interval_ms > 0 ? interval_ms : 1;
 	e->due_ms = now + rng_next(&s->rng) % e->interval_ms;
-	e->place_ms = 0;
+	e->place_ms = e->aside_ms = 0;
+	e->is_aside = false;
 	insert(s, e);
 	if (early)
 		sched_advance(s, e, now + (e->due_ms - now) / EARLY);
@@ -102,6 +110,15 @@ sched_advance(struct sched *s, struct sched_entry *e, uint64_t at_ms)
 	if (e->place_ms == 0)
 		e->place_ms = e->due_ms;
 	e->due_ms = at_ms;
+	move_up(s, e->slot, e);
+}
+
+void
+sched_aside(struct sched *s, struct sched_entry *e, uint64_t at_ms)
+{
+	if (at_ms >= next_ms(e))
+		return;
+	e->aside_ms = at_ms;
 	move_up(s, e->slot, e);
 }
 
@@ -125,10 +142,12 @@ sched_take(struct sched *s, uint64_t now)
 {
 	struct sched_entry	*e;
 
-	if (s->n == 0 || s->heap[1]->due_ms > now)
+	if (s->n == 0 || next_ms(s->heap[1]) > now)
 		return NULL;
 	e = s->heap[1];
 	sched_remove(s, e);
+	e->is_aside = e->due_ms > now;
+	e->aside_ms = 0;
 	return e;
 }
 
@@ -137,6 +156,11 @@ sched_done(struct sched *s, struct sched_entry *e, uint64_t now)
 {
 	uint64_t	 missed = 0;
 
+	if (e->is_aside) {
+		e->is_aside = false;
+		insert(s, e);
+		return;
+	}
 	if (e->place_ms > now) {
 		e->due_ms = e->place_ms;
 		e->place_ms = 0;
@@ -155,6 +179,6 @@ sched_next(const struct sched *s, uint64_t *due_ms)
 {
 	if (s->n == 0)
 		return false;
-	*due_ms = s->heap[1]->due_ms;
+	*due_ms = next_ms(s->heap[1]);
 	return true;
 }

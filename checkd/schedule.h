@@ -7,6 +7,9 @@
  * its place among the others.  From then on a check keeps its cadence: a run
  * that takes longer than the interval skips those it missed, and none runs
  * twice at once.
+ *
+ * An aside is a run between two others, which moves neither of them.  If it is
+ * still in progress when the next is due, that one follows it.
  */
 #ifndef CHECKD_SCHEDULE_H
 #define CHECKD_SCHEDULE_H
@@ -22,6 +25,8 @@
 struct sched_entry {
 	uint64_t	 due_ms, interval_ms;
 	uint64_t	 place_ms;	/* of one that runs early; or 0 */
+	uint64_t	 aside_ms;	/* when an aside is due; or 0 */
+	bool		 is_aside;	/* from sched_take() to sched_done() */
 	size_t		 slot;		/* in the heap, from 1; 0: not in it */
 };
 
@@ -37,6 +42,8 @@ void sched_add(struct sched *, struct sched_entry *, uint64_t interval_ms,
     bool early, uint64_t now);
 /* Gives a waiting entry an extra run at that time, unless it is due earlier. */
 void sched_advance(struct sched *, struct sched_entry *, uint64_t at_ms);
+/* Gives a waiting entry an aside at that time, unless it runs earlier. */
+void sched_aside(struct sched *, struct sched_entry *, uint64_t at_ms);
 /*
  * Moves the next run of a waiting entry to a random time from from_ms to to_ms.
  * If a regular run was due before that, the cadence starts anew there.

@@ -9,6 +9,7 @@
 #include "common/privsep/loop_report.h"
 #include "dnsd/answer.h"
 #include "dnsd/explain.h"
+#include "dnsd/hints.h"
 #include "dnsd/keep.h"
 #include "dnsd/resolve.h"
 #include "dnsd/serve.h"
@@ -22,6 +23,7 @@ struct dnsd {
 	struct conf_agent	 agent;		/* as configured */
 	struct conf_dns		 dns;
 	struct answer_conf	 conf;		/* as answers need it */
+	struct hint_table	 hints;
 	struct nets		 recurse;	/* recursion_acl */
 	struct nets		 own;		/* where we listen */
 	struct serve		*serve;

@@ -481,6 +481,9 @@ catalogd_msg(struct dnsd *d, const struct imsg *m)
 	case IMSG_DNS_OWN:
 		on_own_names(d, m);
 		break;
+	case IMSG_HINTS:
+		hint_table_set(&d->hints, m->body, m->len);
+		break;
 	case IMSG_SOURCE:
 		if (m->body[0] > SOURCE_LAST)
 			imsg_fault(m, "no such source");
@@ -588,6 +591,7 @@ dnsd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 		return;
 	if (ipc == NULL) {
 		explain_cancel_all(d->explainer);
+		hint_table_set(&d->hints, NULL, 0);
 		names_unlinked(serve_names(d->serve), ev_now(d->ev));
 		if (!d->catalog_gone)
 			log_warnx("dns: catalogd is down; answering from "

@@ -386,6 +386,7 @@ void imsg_member(struct pool *, const struct serf_member *);
 void imsg_suspicion(struct pool *, const struct serf_member *);
 void imsg_event(struct gossipd *, const struct sf_event *);
 void imsg_notes(struct gossipd *, struct span author);
+void imsg_hints(struct gossipd *);
 /* Tells the list anew to who reads again after it had not for long. */
 void imsg_catch_up(struct gossipd *);
 /* Skips the changes that follow, and sends the whole list after them. */

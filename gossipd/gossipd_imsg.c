@@ -84,7 +84,7 @@ is_full(const struct gossipd *g, const struct ipc *ipc)
 	    ipc_held(ipc) > LINK_HIGH + g->list_bytes[ipc_peer(ipc)];
 }
 
-/* ---- notes of agents, which are catalogd's ---- */
+/* ---- notes and hints of agents, which are catalogd's ---- */
 
 static void
 put_note(const struct note *n, void *arg)
@@ -109,16 +109,42 @@ send_notes(struct span author, void *arg)
 	schema_clear(&msg_notes_schema, &m);
 }
 
-void
-imsg_notes(struct gossipd *g, struct span author)
+static void
+send_hints(struct gossipd *g)
+{
+	struct wbuf	w;
+
+	wb_init(&w, 0);
+	serf_hints_write(g->lan.serf, &w);
+	ipc_send(child_link(g->child, PROC_CATALOGD), IMSG_HINTS, 0, w.p, w.len,
+	    -1);
+	wb_free(&w);
+}
+
+/* Otherwise, catalogd gets notes and hints with its next list of members. */
+static bool
+catalogd_keeps_up(struct gossipd *g)
 {
 	struct ipc	*ipc = child_link(g->child, PROC_CATALOGD);
 
 	if (!g->members_ready || ipc == NULL)
-		return;
+		return false;
 	g->behind[PROC_CATALOGD] |= is_full(g, ipc);
-	if (!g->behind[PROC_CATALOGD])
+	return !g->behind[PROC_CATALOGD];
+}
+
+void
+imsg_notes(struct gossipd *g, struct span author)
+{
+	if (catalogd_keeps_up(g))
 		send_notes(author, g);
+}
+
+void
+imsg_hints(struct gossipd *g)
+{
+	if (catalogd_keeps_up(g))
+		send_hints(g);
 }
 
 static void
@@ -177,8 +203,10 @@ send_list(struct gossipd *g, struct ipc *ipc)
 	send_pool(pool_of(g, false), ipc);
 	send_pool(pool_of(g, true), ipc);
 	if (ipc != NULL && ipc == child_link(g->child, PROC_CATALOGD) &&
-	    serf_notes(g->lan.serf) != NULL)
+	    serf_notes(g->lan.serf) != NULL) {
 		notes_authors(serf_notes(g->lan.serf), send_notes, g);
+		send_hints(g);
+	}
 	ipc_send(ipc, IMSG_MEMBERS_END, extent_of(g), NULL, 0, -1);
 	if (ipc == child_link(g->child, PROC_CATALOGD) && g->pool_seen)
 		send_seen(g);
@@ -467,6 +495,10 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		break;
 	case IMSG_NOTES:
 		on_notes(g, m);
+		break;
+	case IMSG_HINTS:
+		serf_hints_set(g->lan.serf, gossipd_now(),
+		    span_of(m->body, m->len));
 		break;
 	case IMSG_HOST_FILE:
 		if (m->fd == -1)

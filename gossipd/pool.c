@@ -322,8 +322,10 @@ come_alive(struct pool *p, const struct sockaddr_storage *ss)
 	serf_start(p->serf, gossipd_now(), span_str(p->name), &addr,
 	    span_of(meta.p, meta.len), consul_vsn);
 	/* Services are one datacenter's. */
-	if (!p->wan)
+	if (!p->wan) {
 		serf_notes_start(p->serf, (uint64_t)wall_ms());
+		serf_hints_start(p->serf);
+	}
 	wb_free(&meta);
 }
 

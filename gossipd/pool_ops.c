@@ -345,6 +345,14 @@ on_notes(void *arg, struct span author)
 }
 
 static void
+on_hints(void *arg)
+{
+	struct pool	*p = arg;
+
+	imsg_hints(p->g);
+}
+
+static void
 on_keys_saved(void *arg, const char *why)
 {
 	struct pool	*p = arg;
@@ -400,5 +408,5 @@ const struct serf_ops pool_serf_ops = {
 	.admit = on_admit, .member = on_member, .event = on_event,
 	.suspicion = on_suspicion, .conflict = on_conflict, .notes = on_notes,
 	.save_keys = on_save_keys, .sealed = on_sealed, .left = on_left,
-	.note = on_note, .unknown_left = on_unknown_left,
+	.hints = on_hints, .note = on_note, .unknown_left = on_unknown_left,
 };

@@ -10,6 +10,7 @@
 #include "catalogd/ports/ports.h"
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"
+#include "common/types/hint.h"
 #include "common/types/names.h"
 
 static void
@@ -122,6 +123,7 @@ agent_probe_start(struct agent *a, struct local_check *c)
 void
 agent_probe_pause(struct agent *a, struct local_check *c, bool keep_port)
 {
+	c->hint = HINT_NONE;
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
 	if (!keep_port)

@@ -9,7 +9,7 @@
  *	timeout		seconds, unless the definition says
  *	shareable	YES if a server can run it for a shared registration.
  *			The catalog's check_definition must have its field.
- *	fast		YES if enable_fast_checks applies to it
+ *	fast		YES if it runs when its port closes or opens
  *	given		whether the definition *d is one
  *	target		what checkd is to look at
  *	tls		whether it is to speak TLS to it
@@ -68,7 +68,7 @@ bool check_def_timed(const struct check_def *);
 bool check_def_follow_valid(const struct check_def *);
 /* Is it run at intervals? */
 bool check_kind_probed(enum check_kind);
-/* Does enable_fast_checks apply to it? */
+/* Does it run when its port closes or opens? */
 bool check_kind_fast(enum check_kind);
 /* Is it a check, and can a server run every kind that it names? */
 bool check_def_shareable(const struct check_def *);

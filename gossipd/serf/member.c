@@ -69,6 +69,8 @@ set_status(struct serf *s, struct serf_member *m, enum member_status status)
 	s->count[m->status]--;
 	s->count[status]++;
 	m->status = status;
+	if (status != MEMBER_ALIVE)
+		serf_hints_forget(s, m);
 	m->prune = m->prune && status != MEMBER_ALIVE;
 	m->guessed = m->guessed && status != MEMBER_ALIVE;
 }

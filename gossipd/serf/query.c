@@ -323,7 +323,8 @@ serf_on_query(struct serf *s, const uint8_t *p, size_t n)
 	serf_witness(&s->clock.query, q.ltime);
 	if (q.ltime < s->query_min ||
 	    serf_too_old(s->clock.query, q.ltime) ||
-	    !serf_query_remember(s, &q))
+	    !serf_query_remember(s, &q) ||
+	    serf_hints_query(s, &q, span_of(p, n)))
 		return;
 	if ((q.flags & SF_FLAG_NO_BROADCAST) == 0)
 		serf_forward(s, BC_QUERY, p, n);

@@ -84,12 +84,13 @@ write_filters(const struct serf_question *ask, struct wbuf *w)
  * too large.
  */
 static struct wbuf *
-write_query(struct serf *s, const struct serf_question *ask, uint32_t id)
+write_query(struct serf *s, const struct serf_question *ask, uint32_t id,
+    uint32_t flags)
 {
 	const struct ident	*self = swim_self(s->swim);
 	struct sf_query		 q = {
 		.addr = gaddr_ip(&self->addr), .port = self->addr.port,
-		.flags = ask->ack ? SF_FLAG_ACK : 0, .id = id,
+		.flags = flags | (ask->ack ? SF_FLAG_ACK : 0), .id = id,
 		.ltime = s->clock.query, .name = ask->name,
 		.payload = ask->payload,
 		.relay = (uint8_t)(ask->relay > UINT8_MAX ? UINT8_MAX :
@@ -129,7 +130,7 @@ serf_ask(struct serf *s, uint64_t now, const struct serf_question *ask,
 		*why = "too many queries are running";
 		return NULL;
 	}
-	if ((w = write_query(s, ask, id)) == NULL) {
+	if ((w = write_query(s, ask, id, 0)) == NULL) {
 		*why = "query exceeds limit of 1024 bytes";
 		return NULL;
 	}
@@ -159,11 +160,17 @@ serf_ask_end(struct serf *s, struct serf_query *q)
 	query_free(s, q);
 }
 
+struct wbuf *
+serf_query_write(struct serf *s, const struct serf_question *ask,
+    uint32_t flags)
+{
+	return write_query(s, ask, (uint32_t)(rng_next(&s->rng) >> 33), flags);
+}
+
 void
 serf_tell(struct serf *s, const struct serf_question *ask)
 {
-	struct wbuf	*w = write_query(s, ask,
-			    (uint32_t)(rng_next(&s->rng) >> 33));
+	struct wbuf	*w = serf_query_write(s, ask, 0);
 
 	if (w != NULL)
 		swim_broadcast(s->swim, BC_QUERY, false, w->p, w->len);

@@ -254,6 +254,7 @@ serf_free(struct serf *s)
 	serf_coord_stop(s);
 	serf_members_clear(s);
 	notes_free(s->notes);
+	serf_hints_stop(s);
 	swim_free(s->swim);
 	wb_free(&s->ack);
 	wb_free(&s->msg);
@@ -425,6 +426,7 @@ serf_tick(struct serf *s, uint64_t now)
 	leave_tick(s);
 	serf_ask_tick(s);
 	serf_notes_tick(s);
+	serf_hints_tick(s);
 	if (now >= s->reap_at) {
 		s->reap_at = now + s->conf.reap_interval_ns;
 		serf_reap(s);
@@ -439,10 +441,11 @@ uint64_t
 serf_next(struct serf *s, uint64_t now)
 {
 	uint64_t	at = swim_next(s->swim, now), ask = serf_ask_next(s);
-	uint64_t	notes = serf_notes_next(s);
+	uint64_t	notes = serf_notes_next(s), hints = serf_hints_next(s);
 
 	at = ask < at ? ask : at;
 	at = notes < at ? notes : at;
+	at = hints < at ? hints : at;
 	if (s->step != LEAVE_NOT && s->step != LEAVE_DONE) {
 		if (s->step != LEAVE_WAIT && step_is_over(s))
 			return s->now;

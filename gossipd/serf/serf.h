@@ -85,6 +85,8 @@ struct serf_ops {
 	void	(*event)(void *arg, const struct sf_event *);
 	/* Another agent's notes have changed.  Not called without notes. */
 	void	(*notes)(void *arg, struct span author);
+	/* serf_hints_write() has news.  Not called without hints. */
+	void	(*hints)(void *arg);
 	/*
 	 * Starts to write the ring that a key query asks for.  The result goes
 	 * to serf_keys_saved(), later or within this call.
@@ -206,6 +208,18 @@ void serf_notes_start(struct serf *, uint64_t life);
 size_t serf_notes_set(struct serf *, uint64_t now, const struct note *,
     size_t n);
 const struct notes *serf_notes(const struct serf *);
+
+/* ---- hints (gossipd/serf/hints.c) ---- */
+
+#define HINTS_LIFE_NS		(15 * NS_PER_S)	/* unless they are repeated */
+#define HINTS_BYTES_PER_S	8000		/* that a member sends */
+
+/* Call this after serf_start(), and before the other two. */
+void serf_hints_start(struct serf *);
+/* Replaces this node's list.  An invalid one is ignored. */
+void serf_hints_set(struct serf *, uint64_t now, struct span list);
+/* Appends the hints of all live members, including this one. */
+void serf_hints_write(const struct serf *, struct wbuf *);
 
 /* ---- coordinates ---- */
 

@@ -9,6 +9,7 @@
  *	keys.c		keys of the whole pool, by queries
  *	ping.c		coordinates
  *	notes_bcast.c	what agents of disco's say of themselves
+ *	hints.c		their hints for DNS
  *	sync.c		the user part of a push/pull
  */
 #ifndef GOSSIPD_SERF_SERF_INT_H
@@ -89,6 +90,7 @@ struct serf {
 						   being made */
 	struct notes		*notes;		/* NULL: there are none here */
 	uint64_t		 notes_at;	/* not before that ours are sent */
+	struct hints		*hints;		/* NULL: there are none here */
 };
 
 void serf_witness(uint64_t *clock, uint64_t);
@@ -138,6 +140,9 @@ void serf_respond(struct serf *, const struct sf_query *, uint32_t flags,
 
 /* query_send.c */
 void serf_ask_clear(struct serf *);
+/* Encodes a query that gets no answer in s->msg.  NULL: it is too large. */
+struct wbuf *serf_query_write(struct serf *, const struct serf_question *,
+    uint32_t flags);
 /* Gossips a query to which nobody answers.  Too large, it is dropped. */
 void serf_tell(struct serf *, const struct serf_question *);
 void serf_ask_tick(struct serf *);
@@ -168,6 +173,15 @@ void serf_coord_heard(struct serf *, const struct ident *, uint64_t rtt_ns,
 /* sync.c */
 void serf_state_write(void *arg, struct wbuf *);
 void serf_state_read(void *arg, struct span, bool join);
+
+/* hints.c */
+void serf_hints_stop(struct serf *);
+void serf_hints_tick(struct serf *);
+uint64_t serf_hints_next(const struct serf *);
+/* Takes a new query and its message.  False: it is about something else. */
+bool serf_hints_query(struct serf *, const struct sf_query *, struct span);
+/* Drops the hints of a member that is no longer alive. */
+void serf_hints_forget(struct serf *, const struct serf_member *);
 
 /* notes_bcast.c */
 void serf_notes_tick(struct serf *);

@@ -195,14 +195,20 @@ bcast_count(const struct bcast *b, enum bcast_kind kind)
 }
 
 bool
-bcast_empty(const struct bcast *b)
+bcast_idle(const struct bcast *b)
 {
 	int	i;
 
-	for (i = 0; i < BC_MAX; i++)
+	for (i = 0; i < BC_HINT; i++)
 		if (b->q[i].n > 0)
 			return false;
 	return true;
+}
+
+bool
+bcast_empty(const struct bcast *b)
+{
+	return bcast_idle(b) && b->q[BC_HINT].n == 0;
 }
 
 unsigned

@@ -12,7 +12,7 @@
 #include "gossipd/swim/packet.h"
 
 /* In the order they are drained. */
-enum bcast_kind { BC_MEMBER, BC_INTENT, BC_QUERY, BC_EVENT, BC_MAX };
+enum bcast_kind { BC_MEMBER, BC_INTENT, BC_QUERY, BC_EVENT, BC_HINT, BC_MAX };
 #define BCAST_NAMELESS	UINT32_MAX
 #define PART_COST	2	/* bytes for its length in a compound */
 /*
@@ -42,6 +42,8 @@ void bcast_take(struct bcast *, unsigned limit, size_t room,
     struct compound *c);
 size_t bcast_count(const struct bcast *, enum bcast_kind);
 bool bcast_empty(const struct bcast *);
+/* Returns true if nothing but hints is queued. */
+bool bcast_idle(const struct bcast *);
 unsigned bcast_watched(const struct bcast *);
 /*
  * Drops those sent most often, until max are left, which take no more than

@@ -80,8 +80,8 @@ queue_max(const struct swim *s)
 	return n > QUEUE_MAX ? n : QUEUE_MAX;
 }
 
-void
-swim_broadcast(struct swim *s, enum bcast_kind kind, bool watched,
+static void
+enqueue(struct swim *s, enum bcast_kind kind, uint32_t name, bool watched,
     const uint8_t *msg, size_t n)
 {
 	/*
@@ -91,8 +91,22 @@ swim_broadcast(struct swim *s, enum bcast_kind kind, bool watched,
 	if (n + COMPOUND_HEAD + PART_COST + s->conf.overhead >
 	    s->conf.packet_max)
 		return;
-	bcast_add(s->bcast, kind, BCAST_NAMELESS, watched, msg, n);
+	bcast_add(s->bcast, kind, name, watched, msg, n);
 	bcast_prune(s->bcast, kind, queue_max(s));
+}
+
+void
+swim_broadcast(struct swim *s, enum bcast_kind kind, bool watched,
+    const uint8_t *msg, size_t n)
+{
+	enqueue(s, kind, BCAST_NAMELESS, watched, msg, n);
+}
+
+void
+swim_broadcast_as(struct swim *s, enum bcast_kind kind, uint32_t name,
+    const uint8_t *msg, size_t n)
+{
+	enqueue(s, kind, name, false, msg, n);
 }
 
 void

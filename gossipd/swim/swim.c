@@ -504,6 +504,15 @@ start_pushpull(struct swim *s)
 		s->ops.pushpull(s->arg, id);
 }
 
+/* A round of nothing but hints does not delay the news of a failure. */
+static uint64_t
+next_round(const struct swim *s)
+{
+	if (!bcast_idle(s->bcast))
+		return s->gossip_at;
+	return bcast_empty(s->bcast) ? SWIM_NEVER : s->hints_at;
+}
+
 void
 swim_tick(struct swim *s, uint64_t now)
 {
@@ -516,9 +525,11 @@ swim_tick(struct swim *s, uint64_t now)
 	suspicion_tick(s, now);
 	swim_claim_tick(s, now);
 	swim_probe_tick(s, now);
-	if (now >= s->gossip_at && !bcast_empty(s->bcast)) {
+	if (now >= next_round(s)) {
+		s->hints_at = now + s->conf.gossip_interval_ns;
+		if (!bcast_idle(s->bcast))
+			s->gossip_at = s->hints_at;
 		gossip_timed(s, now);
-		s->gossip_at = now + s->conf.gossip_interval_ns;
 	}
 	if (now >= s->pushpull_at) {
 		s->pushpull_at = now + swim_pushpull_scale(
@@ -545,8 +556,7 @@ swim_next(struct swim *s, uint64_t now)
 	if (swim_size(s) > 1) {
 		earlier(&at, swim_probe_next(s));
 		earlier(&at, s->pushpull_at);
-		if (!bcast_empty(s->bcast))
-			earlier(&at, s->gossip_at);
+		earlier(&at, next_round(s));
 	}
 	earlier(&at, suspicion_next(s));
 	earlier(&at, swim_claim_next(s));

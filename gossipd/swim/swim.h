@@ -198,6 +198,9 @@ void swim_note(struct swim *, enum swim_note, const char *, ...)
  */
 void swim_broadcast(struct swim *, enum bcast_kind, bool watched,
     const uint8_t *, size_t);
+/* The same, but it replaces a queued message of that kind and name. */
+void swim_broadcast_as(struct swim *, enum bcast_kind, uint32_t name,
+    const uint8_t *msg, size_t n);
 /* Sends a message to one address at once. */
 void swim_send(struct swim *, const struct gaddr *, const uint8_t *, size_t);
 /* Picks up to n random members that are alive, without this node.  How many. */

@@ -145,6 +145,7 @@ struct swim {
 	unsigned		 probes;	/* that succeeded at once */
 	unsigned		 unanswered;	/* intervals since any did */
 	uint64_t		 probe_at, gossip_at, pushpull_at;
+	uint64_t		 hints_at;	/* of a round with only hints */
 	uint64_t		 accused_at;	/* next line about it */
 	uint64_t		 told_at;	/* second of `told` */
 	unsigned		 told, untold;	/* lines about members */

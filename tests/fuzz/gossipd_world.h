@@ -12,6 +12,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "gossipd/consul.h"
+#include "common/types/hint.h"
 #include "gossipd/serf/notes.h"
 #include "gossipd/swim/packet.h"
 #include "gossipd/serf/serf.h"
@@ -164,6 +165,19 @@ world_notes(void *arg, struct span author)
 }
 
 static void
+world_hints(void *arg)
+{
+	struct world	*w = arg;
+	struct wbuf	 list;
+
+	wb_init(&list, 0);
+	serf_hints_write(w->serf, &list);
+	if (list.len % HINT_BYTES != 0)
+		abort();
+	wb_free(&list);
+}
+
+static void
 world_left(void *arg)
 {
 	(void)arg;
@@ -203,7 +217,7 @@ static const struct serf_ops world_ops = {
 	.pushpull = world_pushpull, .admit = world_admit,
 	.member = world_member, .event = world_event, .left = world_left,
 	.save_keys = world_save_keys, .sealed = world_sealed, .note = world_note,
-	.notes = world_notes,
+	.notes = world_notes, .hints = world_hints,
 };
 
 static void
@@ -266,6 +280,7 @@ world_init(struct world *w, struct keyring *ring, struct layers *l)
 	serf_start(w->serf, w->now, span_str("self"), &self,
 	    span_of(meta, sizeof(meta) - 1), consul_vsn);
 	serf_notes_start(w->serf, 1);
+	serf_hints_start(w->serf);
 	world_add(w, "alpha", 2);
 	world_add(w, "beta", 3);
 }

@@ -1,39 +1,10 @@
 """The applications and scenes of tests/net/fast-checks."""
-import socket
-import threading
 import time
 
-from driver import HANGS_S, Node, background, shell
+from driver import HANGS_S, Node, shell
+from http_application import Application
 
 PLAIN, FAST, FILTERED = map(Node, ("node1", "node2", "node3"))
-
-
-class Application:
-    """An HTTP server.  It holds its responses back while `released` is clear."""
-
-    def __init__(self, node, port, bind="0.0.0.0", status="200 OK", held=False):
-        family = socket.AF_INET6 if ":" in bind else socket.AF_INET
-        self.listener = node.inside(
-            lambda: socket.create_server((bind, port), family=family, backlog=1024))
-        self.status, self.requests, self.released = status, 0, threading.Event()
-        if not held:
-            self.released.set()
-        background(self.serve)
-
-    def serve(self):
-        while True:
-            try:
-                conn = self.listener.accept()[0]
-            except OSError:
-                return
-            with conn:
-                if conn.recv(4096):
-                    self.requests += 1
-                    self.released.wait()
-                    conn.sendall(f"HTTP/1.0 {self.status}\r\n\r\n".encode())
-
-    def close(self):
-        self.listener.shutdown(socket.SHUT_RDWR)
 
 
 def register(node, name, copies=1, **check):
@@ -137,6 +108,7 @@ def without_sock_diag():
     Application(FILTERED, 8080)
     becomes("boxed", "passing", "after a retry", FILTERED)
     shell("eventually", "the agent has warned once", "is", 1, "warnings", FILTERED)
+    shell("check", "without the key, it has not", "exits", 1, "warnings", "node4")
 
 
 register(PLAIN, "plain", TCP="127.0.0.1:1")
@@ -147,6 +119,6 @@ replaced_listener()
 unrelated_listeners()
 more_than_one_tick()
 without_sock_diag()
-expect("there was no extra run without the key", lambda: field(PLAIN, "plain", "Runs") == {0})
+expect("there was no extra run with the key set to false", lambda: field(PLAIN, "plain", "Runs") == {0})
 expect("nor with a threshold", lambda: field(FAST, "tolerant", "Runs") == {0})
 shell("finish")

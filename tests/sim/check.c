@@ -29,6 +29,7 @@ static const char *const invariant_names[INV_MAX] = {
 	[INV_DUPLICATE] = "duplicate",
 	[INV_WRONGED] = "wronged",
 	[INV_NOTES] = "notes",
+	[INV_HINTS] = "hints",
 	[INV_REFUTED] = "refuted",
 	[INV_AGREE] = "agree",
 };

@@ -209,6 +209,8 @@ const struct control controls[] = {
 	    hubs_run_isolated, "isolated clients, and no server relays" },
 	{ "forged-notes", INV_NOTES, 20, notes_conf, notes_run,
 	    "an old note in the name of its author" },
+	{ "forged-hints", INV_HINTS, 20, hints_conf, hints_run_forged,
+	    "a hint that its author never withdraws" },
 	{ "forged-duplicate", INV_DUPLICATE, 20, NULL, duplicate_run,
 	    "one forgets which events it took" },
 };

@@ -168,6 +168,8 @@ host_start(struct host *h, uint32_t name)
 	check_started(h);
 	serf_start(h->serf, host_clock(h), span_str(text), &h->addr,
 	    span_of(meta.p, meta.len), consul_vsn);
+	if (s->conf.hints)
+		serf_hints_start(h->serf);
 	if (s->conf.notes) {
 		serf_notes_start(h->serf, ++s->lives);
 		s->said[name] = 0;

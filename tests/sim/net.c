@@ -183,6 +183,8 @@ op_send(void *arg, const struct gaddr *addr, bool crc, const uint8_t *p,
 	uint64_t	 r;
 	size_t		 i;
 
+	if (s->conf.hints)
+		hints_count(h, p);
 	if (s->conf.sealed) {
 		for (i = 0; i < sizeof(nonce); i++) {
 			r = rng_next(&s->rng);
@@ -292,6 +294,13 @@ op_notes(void *arg, struct span author)
 	check_notes(arg, author);
 }
 
+/* hints.c reads the lists when it needs them. */
+static void
+op_hints(void *arg)
+{
+	(void)arg;
+}
+
 static bool
 op_sealed(void *arg)
 {
@@ -331,7 +340,7 @@ const struct serf_ops net_ops = {
 	.send = op_send, .tcp_ping = op_tcp_ping, .pushpull = op_pushpull,
 	.admit = op_admit, .member = op_member, .event = op_event,
 	.notes = op_notes, .left = op_left, .note = op_note,
-	.sealed = op_sealed,
+	.sealed = op_sealed, .hints = op_hints,
 };
 
 /* ---- arrivals ---- */

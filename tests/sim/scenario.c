@@ -395,6 +395,8 @@ const struct scenario scenarios[] = {
 	    "200 user events a second, and tags that change" },
 	{ "notes", 60, notes_conf, notes_run,
 	    "agents tell what no server takes, across cuts and crashes" },
+	{ "hints", 100, hints_conf, hints_run,
+	    "a deploy and crash loops keep to the limit, and hints end" },
 	{ "hub", 200, hubs_conf, hubs_run_isolated,
 	    "clients reach only three servers, some over bad links" },
 	{ "hub-single", 50, hubs_conf_single, hubs_run_isolated,

@@ -40,6 +40,7 @@ const struct table tables[] = {
 	{ "crash", table_crash, "detection of a crash" },
 	{ "halves", table_halves, "a cut in the middle, and its end" },
 	{ "traffic", table_traffic, "datagrams and bytes" },
+	{ "hints", table_hints, "a large deploy, with crash loops" },
 	{ "hubs", table_hubs, "packets at a server that relays" },
 	{ "slow", table_slow, "false positives, with and without Lifeguard" },
 };

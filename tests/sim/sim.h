@@ -9,6 +9,7 @@
  *	check.c		what must hold at every step, and in the end
  *	scenario.c	runs that must end well
  *	hubs.c		scenarios and figures: clients that reach only servers
+ *	hints.c		a scenario and figures: hints during a large deploy
  *	control.c	forgeries that the checks must notice
  *	watch.c		when who heard of something
  *	table.c		figures: propagation, detection, traffic
@@ -89,6 +90,7 @@ struct host {
 	double		 loss;		/* of datagrams on its link */
 	uint64_t	 delay_ns;	/* of its link, in each direction */
 	uint64_t	 packets;	/* datagrams sent and received */
+	uint64_t	 hint_bytes;	/* that it has sent */
 	struct keyring	*ring;		/* if the run is sealed */
 	bool		 slow, joined, leaving, left;
 	bool		 mute;		/* a forgery: refutes nothing */
@@ -138,8 +140,8 @@ struct wrong {
 
 enum invariant {
 	INV_NONE, INV_CONTENT, INV_BACKWARDS, INV_RESURRECTED, INV_QUEUE,
-	INV_REAPED, INV_DUPLICATE, INV_WRONGED, INV_NOTES, INV_REFUTED,
-	INV_AGREE, INV_MAX
+	INV_REAPED, INV_DUPLICATE, INV_WRONGED, INV_NOTES, INV_HINTS,
+	INV_REFUTED, INV_AGREE, INV_MAX
 };
 const char *invariant_name(enum invariant);
 
@@ -157,7 +159,7 @@ struct sim_conf {
 	bool		 checked;	/* every view after every step */
 	bool		 loud;		/* notes of the cores */
 	bool		 no_wrong;	/* no failure may be told wrongly */
-	bool		 notes;		/* hosts take them */
+	bool		 notes, hints;	/* hosts take them */
 	/* Slow members are blocked and run by turns: so long on average. */
 	uint64_t	 block_ns, run_ns;
 	bool		 block_fixed;	/* exactly, and all at once */
@@ -310,6 +312,13 @@ void table_crash(const struct table_opts *);
 void table_halves(const struct table_opts *);
 void table_traffic(const struct table_opts *);
 void table_slow(const struct table_opts *);
+
+/* hints.c */
+void hints_count(struct host *, const uint8_t *datagram);
+void hints_conf(struct sim_conf *);
+void hints_run(struct sim *);
+void hints_run_forged(struct sim *);
+void table_hints(const struct table_opts *);
 
 /* hubs.c */
 void hubs_conf(struct sim_conf *);

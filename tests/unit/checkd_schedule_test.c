@@ -53,6 +53,50 @@ START_TEST(cadence_is_kept)
 }
 END_TEST
 
+START_TEST(asides_move_no_regular_run)
+{
+	struct sched		 s;
+	struct sched_entry	 all[8] = { { 0 } }, *e;
+	struct rng		 rng;
+	uint64_t		 regular[8], aside[8] = { 0 };
+	size_t			 i;
+
+	sched_init(&s, 3);
+	rng_seed(&rng, 3);
+	for (i = 0; i < NELEM(all); i++) {
+		sched_add(&s, &all[i], 100, false, 1);
+		regular[i] = all[i].due_ms;
+	}
+	for (uint64_t now = 1; now < 5000; now++) {
+		i = rng_below(&rng, 200);
+		if (i < NELEM(all) && aside[i] == 0) {
+			aside[i] = now + rng_below(&rng, 150);
+			sched_aside(&s, &all[i], aside[i]);
+		}
+		while ((e = sched_take(&s, now)) != NULL) {
+			i = (size_t)(e - all);
+			ck_assert_uint_eq(now, e->is_aside ? aside[i] :
+			    regular[i]);
+			regular[i] += e->is_aside ? 0 : 100;
+			aside[i] = 0;
+			sched_done(&s, e, now);
+		}
+		for (i = 0; i < NELEM(all); i++)
+			if (regular[i] <= now ||
+			    (aside[i] != 0 && aside[i] <= now))
+				ck_abort_msg("entry %zu has missed a run", i);
+	}
+	/* A regular run follows an aside that has outlasted its time. */
+	for (i = 1; i < NELEM(all); i++)
+		sched_remove(&s, &all[i]);
+	sched_aside(&s, all, 4999);
+	ck_assert(sched_take(&s, 4999)->is_aside);
+	sched_done(&s, all, 9000);
+	ck_assert(!sched_take(&s, 9000)->is_aside);
+	sched_clear(&s);
+}
+END_TEST
+
 START_TEST(what_was_failing_runs_first_and_then_takes_its_place)
 {
 	struct sched		 s;
@@ -232,6 +276,7 @@ UNIT_MAIN("checkd_schedule",
     a_resumed_check_keeps_its_status,
     first_runs_spread_over_the_interval,
     cadence_is_kept,
+    asides_move_no_regular_run,
     what_was_failing_runs_first_and_then_takes_its_place,
     long_run_skips_what_it_missed,
     removed_entries_never_come,

@@ -38,6 +38,7 @@ struct peer {
 	unsigned	 user_events, left, sent, refused;
 	bool		 consul;	/* It knows no notes. */
 	unsigned	 heard;		/* notes of others that changed */
+	unsigned	 hint_reports;
 	char		 last_note[512];
 	char		 notes[32768];	/* all that fit, a line each */
 	unsigned	 warnings, lines;	/* lines: not for debugging */
@@ -194,6 +195,12 @@ mesh_notes(void *arg, struct span author)
 }
 
 static void
+mesh_hints(void *arg)
+{
+	((struct peer *)arg)->hint_reports++;
+}
+
+static void
 mesh_left(void *arg)
 {
 	((struct peer *)arg)->left++;
@@ -236,7 +243,7 @@ static const struct serf_ops mesh_ops = {
 	.pushpull = mesh_pushpull, .admit = mesh_admit, .member = mesh_member,
 	.event = mesh_event, .left = mesh_left, .note = mesh_note,
 	.save_keys = mesh_save_keys, .sealed = mesh_sealed,
-	.notes = mesh_notes,
+	.notes = mesh_notes, .hints = mesh_hints,
 };
 
 static void
