@@ -605,6 +605,8 @@ conn_of(struct MHD_Connection *conn)
 {
 	const union MHD_ConnectionInfo	*info;
 
+	if (conn == NULL)
+		return NULL;
 	info = MHD_get_connection_info(conn,
 	    MHD_CONNECTION_INFO_SOCKET_CONTEXT);
 	return info == NULL ? NULL : info->socket_context;

@@ -234,7 +234,8 @@ START_TEST(bad_files_are_named_with_line_and_column)
 	put("a.json", "{\n  \"server\": true,\n}");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/a.json"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "a.json: invalid JSON: line 3"));
+	ck_assert_ptr_nonnull(strstr(err, "a.json: invalid JSON: line 2, "
+	    "column 17"));
 	put("a.hcl", "server = true\nports {\n  http 1\n}\n");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/a.hcl"), CONFIG_BAD);
