@@ -63,8 +63,10 @@ overrides_add_check(struct agent *a, const struct health_check *chk)
 	const struct local_check	*copy = second_id_find(a, chk);
 	char				*key;
 
-	if (copy != NULL && copy->source == AGENT_FILE)
+	if (copy != NULL && copy->source == AGENT_FILE) {
+		overrides_add(a, ID_OF_CHECK, chk->check_id, NULL);
 		return;
+	}
 	key = key_of_check(chk);
 	overrides_add(a, ID_OF_CHECK, key, NULL);
 	free(key);

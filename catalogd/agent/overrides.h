@@ -26,7 +26,7 @@ void overrides_add(struct agent *, enum id_kind, const char *id,
 struct override *overrides_find(struct agent *, enum id_kind, const char *id);
 /*
  * These know a check by its second ID (common/model/check_id.h), which names its
- * service.  The first does nothing for a check that has only been displaced.
+ * service.  For a check that was only displaced, the override is its first ID.
  */
 void overrides_add_check(struct agent *, const struct health_check *);
 bool overrides_has_check(struct agent *, const struct health_check *);

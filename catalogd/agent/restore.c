@@ -10,6 +10,7 @@
 #include "catalogd/agent/lost.h"
 #include "catalogd/agent/maintenance.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/overrides.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/restore.h"
 #include "catalogd/agent/second_id.h"
@@ -39,14 +40,19 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 	return 0;
 }
 
-/* A file overrides a stored check, except that of another service. */
+/*
+ * A file overrides a stored check, except that of another service.  A check of
+ * the node stays too if it has taken the ID since the files were last applied.
+ */
 static bool
 is_overridden(struct agent *a, const struct new_check *n)
 {
 	const struct local_check	*c = agent_check_find(a, n->chk.check_id);
 
-	if (c != NULL && (c->source != AGENT_FILE ||
-	    str_empty(n->chk.service_id) || !displace_is_needed(c, n)))
+	if (c != NULL && (c->source != AGENT_FILE || !displace_is_needed(c, n)))
+		return true;
+	if (c != NULL && str_empty(n->chk.service_id) &&
+	    overrides_find(a, ID_OF_CHECK, c->chk.check_id) == NULL)
 		return true;
 	if ((c = second_id_find(a, &n->chk)) == NULL)
 		c = second_id_find_first(a, &n->chk);

@@ -57,6 +57,7 @@ make_changes() {
 	    change "$1" check/deregister/of-node-withdrawn &&
 	    change "$1" service/register '{ "Name": "replaced", "Port": 81 }' &&
 	    change "$1" service/register '{ "Name": "added", "Check": { "TTL": "1h" } }' &&
+	    change "$1" check/register '{ "ID": "service:spare0:2", "Name": "moved", "TTL": "1h", "Status": "passing" }' &&
 	    change "$1" check/update/service:added '{ "Status": "warning", "Output": "set" }' &&
 	    change "$1" check/update/of-node '{ "Status": "warning", "Output": "set" }' &&
 	    change "$1" 'service/maintenance/replaced?enable=true&reason=repair'
