@@ -103,14 +103,20 @@ group_add(struct member_group *g, const struct serf_member *m)
 	return true;
 }
 
+/* The WAN pool leaves this datacenter's servers to the LAN pool. */
+static bool
+reports_on(const struct pool *p, const struct serf_member *m)
+{
+	return !p->wan || !tag_is(ident_meta(m->id), "dc", p->rules.dc);
+}
+
 static void
 count_failed(struct pool *p, const struct serf_member *m)
 {
 	struct span	meta = ident_meta(m->id);
 	char		at[ADDR_TEXT_MAX];
 
-	if ((!p->wan || !tag_is(meta, "dc", p->rules.dc)) &&
-	    group_add(&p->census.failed, m))
+	if (reports_on(p, m) && group_add(&p->census.failed, m))
 		wb_printf(&p->census.failed.examples, " (%s at %s)",
 		    tag_is(meta, "role", "consul") ? "server" : "client",
 		    gaddr_text(&m->id->addr, at));
@@ -198,7 +204,7 @@ take_census(struct pool *p, uint64_t now)
 	c->current = true;
 	c->next_ns = now + serf_count_all(p->serf) * CENSUS_NS;
 	while ((m = serf_member_next(p->serf, &i)) != NULL) {
-		if (m->status == MEMBER_ALIVE)
+		if (m->status == MEMBER_ALIVE && reports_on(p, m))
 			count_version(c, m);
 		if (m->status != MEMBER_LEFT && !p->wan)
 			count_reach(p, m);

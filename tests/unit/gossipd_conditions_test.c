@@ -215,6 +215,7 @@ announce(const char *name, const char *build)
 	struct wbuf	meta;
 
 	strmap_put(&tags, "build", build);
+	strmap_put(&tags, "dc", "dc1");
 	wb_init(&meta, 0);
 	tags_encode(&tags, &meta);
 	a.meta = span_of(meta.p, meta.len);
@@ -225,13 +226,14 @@ announce(const char *name, const char *build)
 
 /* Returns node 0's conditions as lines of kind and evidence, in one buffer. */
 static const char *
-conditions(void)
+conditions_of(bool wan, const char *datacenter)
 {
 	static char		text[4096];
 	struct condition_report	r = { 0 };
 	size_t			i, len = 0;
 
-	pool_init(&g, &g.lan, false);
+	pool_init(&g, &g.lan, wan);
+	g.lan.rules.dc = datacenter;
 	g.lan.serf = m.node[0].serf;
 	g.lan.layers = m.node[0].layers;
 	pool_report_conditions(&g.lan);
@@ -245,6 +247,12 @@ conditions(void)
 		    r.conditions.item[i].evidence);
 	schema_clear(&condition_report_schema, &r);
 	return text;
+}
+
+static const char *
+conditions(void)
+{
+	return conditions_of(false, "dc1");
 }
 
 START_TEST(other_versions_are_counted_and_named)
@@ -271,6 +279,9 @@ START_TEST(a_version_before_1_0_is_unsupported)
 	announce("ancient", "1.8.7:disco0.11.0");
 	ck_assert_str_eq(conditions(), "unsupported-version: 1 of 2 members is "
 	    "running a version before 1.0: ancient (0.11.0).\n");
+	ck_assert_ptr_nonnull(strstr(conditions_of(true, "dc2"), "ancient"));
+	/* The LAN pool already reports a server of its own datacenter. */
+	ck_assert_str_eq(conditions_of(true, "dc1"), "");
 	mesh_free(&m);
 }
 END_TEST
