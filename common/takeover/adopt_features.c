@@ -349,3 +349,18 @@ adopt_count_features(const uint8_t *state, size_t len, const char *consul,
 	}
 	return rb_ok(&r) ? 0 : -1;
 }
+
+const char *
+adopt_oldest_restoring(const uint8_t *state, size_t len)
+{
+	size_t		 count[ADOPT_FEATURES];
+	const char	*version = NULL;
+
+	(void)adopt_count_features(state, len, "1.8.0", count);
+	/* These rows are in the order of their versions. */
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		if (count[i] > 0 &&
+		    strcmp(adopt_features[i].effect, CANNOT_RESTORE) == 0)
+			version = adopt_features[i].consul_since;
+	return version;
+}

@@ -33,5 +33,10 @@ extern const struct adopt_feature adopt_features[ADOPT_FEATURES];
  */
 int adopt_count_features(const uint8_t *state, size_t len, const char *consul,
     size_t count[ADOPT_FEATURES]);
+/*
+ * Returns the oldest version of Consul that can restore a state, or NULL if
+ * version 1.8 can.
+ */
+const char *adopt_oldest_restoring(const uint8_t *state, size_t len);
 
 #endif
