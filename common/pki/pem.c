@@ -24,7 +24,9 @@ pem_read(const char *path, char *why, size_t whylen)
 
 	if (text == NULL)
 		(void)snprintf(why, whylen, "%s: %s", path, errno == EFBIG ?
-		    "too large for a certificate file" : text_strerror(errno));
+		    "too large for a certificate file" : errno == EILSEQ ?
+		    "not a PEM file: it contains binary data, or UTF-16 "
+		    "without a byte order mark" : strerror(errno));
 	return text;
 }
 
