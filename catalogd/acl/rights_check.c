@@ -6,9 +6,9 @@
  * were not confirmed at that index are then sent, in batches, and only those
  * that the server reports as changed are looked up.
  *
- * Consul and disco before 0.8 ignore the batch, and return the index of their
- * token table.  After that index has changed, each token is looked up.  It does
- * not show a change of a policy or role, so a few more lookups run each round.
+ * Consul ignores the batch, and returns the index of its token table.  After
+ * that index has changed, each token is looked up.  It does not show a change of
+ * a policy or role, so a few more lookups run each round.
  */
 #include <stdlib.h>
 #include <string.h>

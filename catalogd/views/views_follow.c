@@ -146,8 +146,8 @@ follow_query(struct follow *f)
 }
 
 /*
- * Consul's servers and those before 0.5 ignore DiscoNodeAddress.  The filter
- * keeps their response short, and admits every spelling of an IPv6 address.
+ * Consul's servers ignore DiscoNodeAddress.  The filter keeps their response
+ * short, and admits every spelling of an IPv6 address.
  */
 static void
 follow_nodes(struct follow *f)
@@ -458,7 +458,7 @@ take_addresses(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	return 0;
 }
 
-/* Consul's servers and those before 0.5 do not send the order with a result. */
+/* Consul's servers do not send the order with a result. */
 static int
 take_explain(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
@@ -614,7 +614,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		query_gone(f);
 		return;
 	}
-	/* Consul's servers and those before 0.7 do not have the method. */
+	/* Consul's servers do not have the method. */
 	if (status != CALL_OK && kind == FOLLOW_VIRTUAL &&
 	    err_is_unimplemented(error)) {
 		query_loop_failed(&f->loop);

@@ -82,15 +82,6 @@ service_ports_set_default(struct service_port_vec *ports, int64_t port)
 			ports->item[i].port = port;
 }
 
-bool
-service_has_several_ports(const struct node_service *s)
-{
-	for (size_t i = 0; i < s->ports.n; i++)
-		if (s->ports.item[i].port != s->port)
-			return true;
-	return false;
-}
-
 void
 service_ports_assign(struct service_port_vec *dst,
     const struct service_port_vec *src)

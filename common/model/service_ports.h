@@ -23,8 +23,6 @@ int64_t service_ports_default(int64_t port, const struct service_port_vec *);
 void service_ports_normalize(int64_t *port, struct service_port_vec *);
 /* Gives the default port another number, as a tagged address may do. */
 void service_ports_set_default(struct service_port_vec *, int64_t port);
-/* Returns true if Port alone does not give every port number of the service. */
-bool service_has_several_ports(const struct node_service *);
 /* Replaces a list by a copy of another. */
 void service_ports_assign(struct service_port_vec *,
     const struct service_port_vec *);

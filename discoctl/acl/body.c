@@ -289,7 +289,7 @@ put_nodes(struct acl_body *b, const struct strs *l, bool keep)
 	jw_end_arr(b->jw);
 }
 
-/* Agents before 0.5 reject the field, so it is sent only if it is needed. */
+/* Consul before 1.17 rejects the field, so it is sent only if it is needed. */
 static void
 put_templated(struct acl_body *b, const struct acl_grants *g, bool keep)
 {

@@ -134,7 +134,7 @@ rekey_is_pending(const struct secure *s)
 	return s->gossip_key == PENDING || s->root == PENDING;
 }
 
-/* Returns false if the servers cannot report it, as those of 0.4 cannot. */
+/* Returns false if the servers cannot report it. */
 static bool
 read_order(struct secure *s, uint64_t *order)
 {

@@ -296,7 +296,7 @@ services(const struct top *t)
 	answer_free(&ans);
 }
 
-/* This needs operator:read and a leader of 0.8, so an error is not shown. */
+/* This needs operator:read and a disco leader, so an error is not shown. */
 static void
 writers(const struct top *t)
 {

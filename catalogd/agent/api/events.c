@@ -215,7 +215,7 @@ agent_api_event(struct agent_api *api, const struct msg_event *m)
 		log_warnx("event %s: dropped: %s", str_or(m->name, ""), why);
 		return;
 	}
-	/* A server of 0.4 or of Consul authorizes only the outer name. */
+	/* A Consul server authorizes only the outer name. */
 	if (strcmp(m->name + strlen(USER_EVENT_PREFIX),
 	    str_or(e.name, "")) != 0) {
 		log_warnx("event %s: dropped: its payload has another name",

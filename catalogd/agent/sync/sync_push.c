@@ -659,9 +659,9 @@ report_failure(struct sync *s)
 }
 
 /*
- * Consul's servers and those before 0.5 deny that report, but let the agent's
- * token deregister the instance.  A service with another token than its check
- * is left alone, because the next full sync could register it again.
+ * Consul's servers deny that report, but let the agent's token deregister the
+ * instance.  A service with another token than its check is left alone, because
+ * the next full sync could register it again.
  */
 static bool
 withdraw_instance(struct sync *s, struct local_check *c)
