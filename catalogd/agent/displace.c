@@ -22,7 +22,10 @@ displace_is_needed(const struct local_check *c, const struct new_check *n)
 		return true;
 	if (c->source == AGENT_REMOTE && n->source == AGENT_FILE)
 		return false;
-	return strcmp(c->chk.check_id, n->chk.check_id) != 0 ||
+	if (strcmp(c->chk.check_id, n->chk.check_id) != 0)
+		return true;
+	return c->source == AGENT_REMOTE ?
+	    !check_def_same_target(&c->def, &n->def) :
 	    !check_def_same_test(&c->def, &n->def);
 }
 

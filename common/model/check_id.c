@@ -8,6 +8,7 @@
 
 #include "common/base/util.h"
 #include "common/model/check_id.h"
+#include "common/model/check_kind.h"
 #include "common/model/definition.h"
 
 #define SEPARATOR	":for:"
@@ -98,6 +99,17 @@ check_def_same_test(const struct check_def *x, const struct check_def *y)
 	const struct check_def	a = test_of(x), b = test_of(y);
 
 	return schema_equal(&check_def_schema, &a, &b);
+}
+
+bool
+check_def_same_target(const struct check_def *x, const struct check_def *y)
+{
+	const enum check_kind	kind = check_def_kind(x);
+
+	return kind == check_def_kind(y) && strs_equal(&x->args, &y->args) &&
+	    str_equal(check_def_target(x, kind), check_def_target(y, kind)) &&
+	    str_equal(x->alias_node, y->alias_node) &&
+	    str_equal(x->alias_service, y->alias_service);
 }
 
 struct use {
