@@ -17,6 +17,7 @@
  * name.
  */
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
@@ -351,6 +352,7 @@ read_srv_query(struct question *q, const struct labels *l, size_t n)
 	} else if (join(l, 0, n - 1, 1, q->name, &q->name_len) == 0) {
 		q->form = FORM_SRV;
 		q->kind = Q_QUERY;
+		q->protocol = l->at[n - 1];
 	}
 }
 
@@ -502,7 +504,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	q->name_len = q->tag_len = q->addr_len = 0;
 	q->name[0] = q->tag[0] = '\0';
 	q->other_dc = q->apex = q->alt = false;
-	q->port = NULL;
+	q->port = q->protocol = NULL;
 	main_zone = below(qname, len, z->domain, z->domain_len, &off);
 	alt_zone = below(qname, len, z->alt, z->alt_len, &alt);
 	if (!main_zone && !alt_zone) {
@@ -562,5 +564,25 @@ question_widen(struct question *q)
 	q->name_len += n + 1;
 	q->tag_len = start == 0 ? 0 : start - 1;
 	q->tag[q->tag_len] = '\0';
+	return true;
+}
+
+bool
+question_take_literally(struct question *q)
+{
+	const struct labels	 l = { .at = { q->protocol }, .n = 1 };
+	char			 protocol[DNS_LABEL_MAX + 1];
+	char			*name;
+	size_t			 len;
+	const size_t		 n = strcspn(q->name, " ");
+
+	if (q->protocol == NULL || join(&l, 0, 1, 0, protocol, &len) == -1)
+		return false;
+	xasprintf(&name, "_%.*s.%s%s", (int)n, q->name, protocol, q->name + n);
+	/* All parts are out of one DNS name, so there is room. */
+	q->name_len = strlen(name);
+	memcpy(q->name, name, q->name_len + 1);
+	free(name);
+	q->protocol = NULL;
 	return true;
 }

@@ -56,6 +56,8 @@ struct question {
 	size_t	 tag_len;
 	/* Q_SERVICE: the label of a port, in the query's name; NULL: none */
 	const uint8_t *port;
+	/* Q_QUERY: the label _PROTOCOL after _NAME, likewise */
+	const uint8_t *protocol;
 	uint8_t	 addr[16];
 	size_t	 addr_len;
 	size_t	 part_off;	/* where "service.consul" and the like starts,
@@ -68,5 +70,7 @@ void question_read(struct question *, const struct dns_zone *,
  * "c" with the tag "a.b" to "b.c" with the tag "a".  False: there is none.
  */
 bool question_widen(struct question *);
+/* Changes a Q_QUERY with a protocol from "NAME" to "_NAME._PROTOCOL". */
+bool question_take_literally(struct question *);
 
 #endif
