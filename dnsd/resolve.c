@@ -22,6 +22,7 @@
 
 #define LOOP_LINE_MS 60000	/* between two warnings about a loop */
 #define OTHER_FAMILY_MS 5000	/* once a lookup has some addresses */
+#define RECURSORS_MS 20000	/* of HOST_LOOKUP_MS; then resolv.conf */
 #define NAMED_MS 60000		/* a recursor's name is looked up again */
 #define NAMED_RETRY_MS 2000	/* the same while it has no address */
 
@@ -73,6 +74,8 @@ struct job {
 	struct strs		 search;	/* the names to try */
 	size_t			 tried;		/* of these */
 	struct ev_timer		*resume;	/* calls lookup_next() */
+	struct ev_timer		*give_up;	/* ends the recursors' turn */
+	uint64_t		 started_ms;
 	bool			 for_join;
 	bool			 fallback;	/* the recursors found nothing */
 	bool			 halfway;	/* the name has a source left */
@@ -120,7 +123,8 @@ job_cancel(struct job *j)
 		strs_clear(&j->ask[i].addrs);
 	}
 	ev_timer_free(j->resume);
-	j->resume = NULL;
+	ev_timer_free(j->give_up);
+	j->resume = j->give_up = NULL;
 }
 
 static void
@@ -281,19 +285,13 @@ resolver_own_answer(struct resolver *r, uint64_t id, const uint8_t *p, size_t n)
 }
 
 static void
-lookup_make_resumable(struct job *j)
-{
-	if (j->resume == NULL)
-		j->resume = ev_timer_new(j->r->ev, lookup_resume, j);
-}
-
-static void
 ask_catalog(struct job *j, const char *name, size_t ntypes)
 {
 	uint8_t	wire[DNS_NAME_MAX];
 	size_t	len = dns_name_from_text(name, wire);
 
-	lookup_make_resumable(j);
+	if (j->resume == NULL)
+		j->resume = ev_timer_new(j->r->ev, lookup_resume, j);
 	for (size_t i = 0; i < ntypes; i++)
 		j->ask[i].own_id = ++j->r->own_id;
 	for (size_t i = 0; i < ntypes; i++)
@@ -309,16 +307,35 @@ can_fall_back(const struct job *j)
 	    upstream_resolv_conf(j->r->up)->servers.n > 0;
 }
 
-/* If a recursor's name gets an address in time, renew() begins again. */
 static void
-await_recursors(struct job *j)
+leave_recursors(void *arg)
 {
-	if (!can_fall_back(j))
+	struct job	*j = arg;
+
+	if (j->fallback || j->ask[0].addrs.n + j->ask[1].addrs.n > 0)
 		return;
+	job_cancel(j);
 	j->tried = j->search.n;
 	j->failed = true;
-	lookup_make_resumable(j);
-	ev_timer_set(j->resume, upstream_timeout_ms(j->r->up));
+	lookup_next(j);
+}
+
+/*
+ * Leaves time for resolv.conf.  Recursors that are down or have no address get
+ * only one timeout, because a check would not wait for them.
+ */
+static void
+limit_recursors(struct job *j, const struct name_servers *servers)
+{
+	const uint64_t	used = ev_now(j->r->ev) - j->started_ms;
+	uint64_t	ms = used < RECURSORS_MS ? RECURSORS_MS - used : 0;
+
+	if ((servers == NULL || name_servers_are_down(servers)) &&
+	    ms > upstream_timeout_ms(j->r->up))
+		ms = upstream_timeout_ms(j->r->up);
+	if (j->give_up == NULL)
+		j->give_up = ev_timer_new(j->r->ev, leave_recursors, j);
+	ev_timer_set(j->give_up, ms);
 }
 
 /* Queries the next name of the search list, or ends the lookup. */
@@ -354,10 +371,10 @@ lookup_next(struct job *j)
 	}
 	servers = upstream_servers(up, j->fallback ? UPSTREAM_RESOLV_CONF :
 	    j->use);
-	if (servers == NULL) {
-		await_recursors(j);
-		return;
-	}
+	if (can_fall_back(j))
+		limit_recursors(j, servers);
+	if (servers == NULL)
+		return;			/* renew() begins again */
 	q.first = name_servers_first(servers);
 	j->silent = true;
 	for (i = 0; i < n; i++) {
@@ -427,6 +444,7 @@ lookup(struct resolver *r, enum upstream_use use, const char *name,
 		j->arg = arg;
 		j->name = xstrdup(name);
 		j->for_join = for_join;
+		j->started_ms = ev_now(r->ev);
 		j->ask[0].type = DNS_T_A;
 		j->ask[1].type = DNS_T_AAAA;
 		ev_timer_set(j->timer, HOST_LOOKUP_MS);

@@ -53,6 +53,9 @@ void name_servers_free(struct name_servers *);
 bool name_servers_have(const struct name_servers *, const uint8_t *ip,
     size_t len);
 
+/* Returns true if every server has stopped answering. */
+bool name_servers_are_down(const struct name_servers *);
+
 /* Returns the position of the server at which the next query should begin. */
 size_t name_servers_first(const struct name_servers *);
 
