@@ -148,6 +148,10 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 	(void)ipc;
 	if (m->type == IMSG_LOG_LINE)
 		monitor_line(a, m->body, m->len);
+	if (m->type == IMSG_SERVER_ACLS) {
+		a->server_acls = true;
+		same_forget(a);
+	}
 	if (m->type == IMSG_METRICS)
 		on_metrics(a, m);
 	if (m->type == IMSG_COLLECTOR || m->type == IMSG_COLLECTOR_ERR)

@@ -366,6 +366,17 @@ alias_blocked(const struct request *r)
 	return closed;
 }
 
+/* The test of permissions is a POST, but changes nothing. */
+static bool
+only_reads(const struct request *r)
+{
+	const struct route	*t;
+
+	return r->method == M_GET ||
+	    ((t = route_find(r->apid, r->path)) != NULL &&
+	    t->fn == ep_acl_authorize);
+}
+
 /* May this client write, by http_config.allow_write_http_from? */
 static bool
 may_write(const struct request *r)
@@ -433,12 +444,7 @@ refuse_on_sidecar_port(struct request *r)
 static bool
 refuse_write_of_watch(struct request *r)
 {
-	const struct route	*t;
-
-	if (r->listener->kind != SOCK_WATCHES || r->method == M_GET)
-		return false;
-	if ((t = route_find(r->apid, r->path)) != NULL &&
-	    t->fn == ep_acl_authorize)
+	if (r->listener->kind != SOCK_WATCHES || only_reads(r))
 		return false;
 	reply_text(r, 403, "A watch can only read");
 	return true;
@@ -500,7 +506,7 @@ dispatch(struct request *r)
 		reply_text(r, 405, "method %s not allowed", r->method_text);
 		return;
 	}
-	if (r->method != M_GET && r->method != M_OTHER && !may_write(r)) {
+	if (r->method != M_OTHER && !may_write(r) && !only_reads(r)) {
 		reply_text(r, 403, "Access is restricted");
 		return;
 	}

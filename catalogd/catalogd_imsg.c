@@ -70,9 +70,11 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 	case PROC_PROXYD:
 		sidecars_send_all(c->sidecars);
 		break;
+	case PROC_APID:
+		catalogd_send_server_acls(c);
+		break;
 	case PROC_DISCOD:
 	case PROC_CATALOGD:
-	case PROC_APID:
 	case PROC_EXECD:
 	case PROC_DOCKD:
 	case PROC_MAX:

@@ -45,6 +45,7 @@ struct apid {
 	struct conf_http	 http;
 	struct nets		 may_write;	/* clients; empty: all may */
 
+	bool			 server_acls;	/* see IMSG_SERVER_ACLS */
 	struct strs		 own_names;	/* of this host, for csrf.h */
 	const struct route	*routes;	/* see route.h */
 	size_t			 nroutes;

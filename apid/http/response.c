@@ -207,6 +207,10 @@ put_headers(const struct request *r, struct MHD_Response *resp)
 	if (r->route != NULL && r->apid->http.acl)
 		MHD_add_response_header(resp, "X-Consul-Default-ACL-Policy",
 		    r->apid->http.acl_default_allow ? "allow" : "deny");
+	else if (r->route != NULL && r->method == M_GET &&
+	    client_shows_errors(r))
+		MHD_add_response_header(resp, "X-Disco-ACLs",
+		    r->apid->server_acls ? "servers" : "none");
 	if (r->route != NULL && r->apid->agent.translate_wan)
 		MHD_add_response_header(resp, "X-Consul-Translate-Addresses",
 		    "true");

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "apid/http/caller.h"
+#include "apid/http/peer.h"
 #include "apid/http/reply.h"
 #include "apid/http/response.h"
 #include "apid/rpc/decode.h"
@@ -67,6 +68,7 @@ question(const struct request *r, struct wbuf *w)
 		put(w, p->val);
 	}
 	wb_u8(w, takes_gzip(r));
+	wb_u8(w, client_shows_errors(r));
 	wb_bytes(w, r->headers.p, r->headers.len);
 }
 
@@ -86,7 +88,9 @@ same_asked(const struct request *a, const struct request *b)
 	size_t i = 0, k = 0;
 
 	if (!can_share(a) || !can_share(b) || strcmp(a->path, b->path) != 0 ||
-	    !asker_same(&a->asker, &b->asker) || takes_gzip(a) != takes_gzip(b))
+	    !asker_same(&a->asker, &b->asker) ||
+	    takes_gzip(a) != takes_gzip(b) ||
+	    client_shows_errors(a) != client_shows_errors(b))
 		return false;
 	do {
 		pa = next_param(&a->params, &i);

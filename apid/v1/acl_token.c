@@ -230,12 +230,21 @@ asks_only_for_lookups(const struct acl_authorize *q)
 	return true;
 }
 
+/* An agent without ACLs has no permissions in its cache, but can forward. */
+static bool
+is_for_leader(const struct request *r)
+{
+	return r->apid->server_acls &&
+	    params_get(&r->params, "consistent") != NULL &&
+	    str_equal(params_get(&r->params, "scope"), "servers");
+}
+
 void
 ep_acl_authorize(struct request *r)
 {
 	struct acl_authorize	q = { 0 };
 
-	if (refuse_without_acls(r))
+	if (!is_for_leader(r) && refuse_without_acls(r))
 		return;
 	/* With ?default root, too, learns what the default token may do. */
 	if (params_get(&r->params, "default") != NULL)

@@ -495,10 +495,12 @@ check_export(struct ctl *c, const char *key, const struct answer *ans)
 	const struct list_names	 keys = { SCOPE_SERVERS, "key",
 				    key + strspn(key, "/"), true };
 
-	if (first(ans) == NULL && permission_hides_all(c, &keys, ans, false,
-	    "Error! Nothing was exported"))
+	if (first(ans) == NULL &&
+	    permission_test_names(c, &keys, ans, false) == PERMISSION_DENIED) {
+		permission_print_hidden(c, &keys, "Error! Nothing was exported");
 		return false;
-	if (ans->acls)
+	}
+	if (ans->acls == ACLS_ON)
 		permission_warn_backup(c, "key", keys.name);
 	return true;
 }

@@ -343,6 +343,34 @@ is_empty(const struct answer *ans)
 	return ans->json == NULL || ans->json->child == NULL;
 }
 
+/* Returns true for the command's first response, if ACLs may have cut it. */
+static bool
+is_first_with_acls(const struct watcher *w, const struct answer *ans)
+{
+	return ans->acls != ACLS_OFF && !w->plan && !w->told;
+}
+
+/*
+ * Consul and disco 1.1 can test only one name, and Consul 1.8 does not report
+ * that it has ACLs.  A token may cover a part of a list, so a list counts only
+ * without one, and if Consul's command would fail too for lack of agent:read.
+ */
+static enum permission
+test_one_name(struct watcher *w, const struct list_names *n)
+{
+	const enum watch_type	 type = w->watch.type;
+	bool			 list;
+	enum permission		 result;
+
+	list = type == WATCH_KEYPREFIX || type == WATCH_SERVICES ||
+	    type == WATCH_NODES;
+	if (n->prefix && (!list || token_given(&w->c->target)))
+		return PERMISSION_UNKNOWN;
+	result = permission_test(w->c, n->scope, n->resource, "read", n->name);
+	return result == PERMISSION_DENIED && n->prefix &&
+	    agent_there(w->c) == 0 ? PERMISSION_UNKNOWN : result;
+}
+
 /*
  * Prints an error and returns true if the result is empty and the token could
  * get no other.  The header for filtered results cannot decide that, because it
@@ -353,11 +381,18 @@ is_hidden(struct watcher *w, const struct answer *ans, const char *what)
 {
 	struct list_names	names[NAMES_MAX];
 	size_t			n = names_of(&w->watch, names);
+	enum permission		result;
 
-	for (size_t i = 0; i < n && is_empty(ans); i++)
-		if (permission_hides_all(w->c, &names[i], ans,
-		    w->previous == RESULT_EMPTY, what))
+	for (size_t i = 0; i < n && is_empty(ans); i++) {
+		result = permission_test_names(w->c, &names[i], ans,
+		    w->previous == RESULT_EMPTY);
+		if (result == PERMISSION_UNKNOWN && is_first_with_acls(w, ans))
+			result = test_one_name(w, &names[i]);
+		if (result == PERMISSION_DENIED) {
+			permission_print_hidden(w->c, &names[i], what);
 			return true;
+		}
+	}
 	return false;
 }
 
@@ -398,7 +433,7 @@ ask(struct watcher *w, struct answer *ans)
 	else
 		what = xstrdup("Error querying Consul agent");
 	rc = query(w, path, what, ans);
-	if (rc == 0 && ans->acls && !w->plan && !w->told)
+	if (rc == 0 && is_first_with_acls(w, ans))
 		warn_of_hidden_rows(w->c, &w->watch);
 	report(w, rc == -1 ? WATCH_QUERY_FAILED : WATCH_QUERY_WORKED, 0);
 	free(what);

@@ -159,6 +159,9 @@ bool no_args(int argc, int first);
 
 /* ---- requests ---- */
 
+/* Whether the agent or its servers have ACLs.  Consul 1.8 reports nothing. */
+enum answer_acls { ACLS_UNKNOWN, ACLS_OFF, ACLS_ON };
+
 struct answer {
 	long		 status;
 	char		*body;
@@ -170,7 +173,7 @@ struct answer {
 	char		*version;	/* X-Disco-Version, or NULL */
 	bool		 known_leader;	/* X-Consul-KnownLeader */
 	bool		 from_agents;	/* X-Disco-Source: degraded mode */
-	bool		 acls;		/* the agent has ACLs enabled */
+	enum answer_acls acls;
 };
 
 /*

@@ -90,14 +90,17 @@ permission_test_current(struct ctl *c, enum permission_scope scope,
 }
 
 /* A client caches permissions, so it can miss a rule that has just changed. */
-static enum permission
-test_names(struct ctl *c, const struct list_names *n, bool has_leader,
-    bool unchanged)
+enum permission
+permission_test_names(struct ctl *c, const struct list_names *n,
+    const struct answer *empty, bool unchanged)
 {
 	const char	*access = n->prefix ? "read-any" : "read";
 	enum permission	 result;
 
-	if (has_leader && n->scope == SCOPE_SERVERS) {
+	if (empty->acls != ACLS_ON)
+		return PERMISSION_UNKNOWN;
+	if (empty->known_leader && !empty->from_agents &&
+	    n->scope == SCOPE_SERVERS) {
 		if (unchanged && query(c, n->scope, false, n->resource, access,
 		    n->name) == PERMISSION_ALLOWED)
 			return PERMISSION_ALLOWED;
@@ -108,13 +111,10 @@ test_names(struct ctl *c, const struct list_names *n, bool has_leader,
 	return query(c, n->scope, false, n->resource, access, n->name);
 }
 
-bool
-permission_hides_all(struct ctl *c, const struct list_names *n,
-    const struct answer *empty, bool unchanged, const char *what)
+void
+permission_print_hidden(struct ctl *c, const struct list_names *n,
+    const char *what)
 {
-	if (!empty->acls || test_names(c, n, empty->known_leader &&
-	    !empty->from_agents, unchanged) != PERMISSION_DENIED)
-		return false;
 	say_what(what);
 	fprintf(stderr, ERR_PERMISSION_DENIED ": the request needs a token with "
 	    "%s:read on ", n->resource);
@@ -126,16 +126,11 @@ permission_hides_all(struct ctl *c, const struct list_names *n,
 		fprintf(stderr, "at least one %s that starts with \"%s\"\n",
 		    n->resource, n->name);
 	token_hint(c);
-	return true;
 }
 
 static void
-warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
-    const char *access, const char *name)
+warn_of_denial(struct ctl *c, const char *resource)
 {
-	if (c->warned || permission_test(c, scope, resource, access, name) !=
-	    PERMISSION_DENIED)
-		return;
 	c->warned = true;
 	fflush(stdout);
 	fprintf(stderr, "Warning: the result may be incomplete, because %s "
@@ -146,26 +141,35 @@ warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
 	token_hint(c);
 }
 
+static void
+warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
+    const char *access, const char *name)
+{
+	if (!c->warned && advice_wanted(c) && permission_test(c, scope,
+	    resource, access, name) == PERMISSION_DENIED)
+		warn_of_denial(c, resource);
+}
+
 void
 permission_warn(struct ctl *c, enum permission_scope scope,
     const char *resource, const char *prefix)
 {
-	if (advice_wanted(c))
-		warn_if_denied(c, scope, resource, "read-prefix", prefix);
+	warn_if_denied(c, scope, resource, "read-prefix", prefix);
 }
 
 void
 permission_warn_backup(struct ctl *c, const char *resource, const char *prefix)
 {
-	warn_if_denied(c, SCOPE_SERVERS, resource, "read-prefix", prefix);
+	if (permission_test_current(c, SCOPE_SERVERS, resource, "read-prefix",
+	    prefix) == PERMISSION_DENIED)
+		warn_of_denial(c, resource);
 }
 
 void
 permission_warn_instances(struct ctl *c, enum permission_scope scope,
     const char *service)
 {
-	if (advice_wanted(c))
-		warn_if_denied(c, scope, "service", str_empty(service) ?
-		    "read-prefix" : "read", str_or(service, ""));
+	warn_if_denied(c, scope, "service",
+	    str_empty(service) ? "read-prefix" : "read", str_or(service, ""));
 	permission_warn(c, scope, "node", "");
 }

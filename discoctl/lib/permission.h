@@ -45,13 +45,16 @@ struct list_names {
 };
 
 /*
- * Prints an error after what, as request() does, and returns true if the caller
- * may read none of these names.  An empty response then says nothing.  With
- * unchanged, the caller has accepted the same response before, so the agent's
- * cached permissions are enough to accept it again.
+ * Tests whether the caller may read any of these names.  If not, the empty
+ * response says nothing.  It sends no request unless the response reports ACLs.
+ * With unchanged, the caller has accepted the same response before, so the
+ * agent's cached permissions are enough to accept it again.
  */
-bool permission_hides_all(struct ctl *, const struct list_names *,
-    const struct answer *empty, bool unchanged, const char *what);
+enum permission permission_test_names(struct ctl *, const struct list_names *,
+    const struct answer *empty, bool unchanged);
+/* Prints the error for such a denial after what, as request() does. */
+void permission_print_hidden(struct ctl *, const struct list_names *,
+    const char *what);
 
 /*
  * Warns on standard error, at most once for each command, if the caller may not

@@ -8,6 +8,7 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         print(self.command, self.path, "token=" + self.headers.get("X-Consul-Token", ""), body,
               self.headers.get("Authorization", ""), flush=True)
         self.send_response(200)
+        self.send_header("X-Disco-ACLs", "none")
         self.end_headers()
         self.wfile.write(b"{}")
 
