@@ -36,13 +36,19 @@ standby_has_log(const struct parent *p)
 	return found;
 }
 
-/* With the short timeouts of -dev, it would declare healthy members failed. */
+/* Replaces the defaults of -dev and of a server with those of a client. */
 static void
 configure_dev_client(struct parent *p)
 {
 	const struct values	*v = p->cfg.values;
 	struct conf_gossip	*g = &p->cfg.gossip;
 
+	/* Its next start has a new node ID, so the name must become free. */
+	if (!v_set(v, KEY_LEAVE_ON_TERM))
+		p->cfg.leave_on_terminate = true;
+	if (!v_set(v, KEY_SKIP_LEAVE_INT))
+		p->cfg.skip_leave_on_interrupt = false;
+	/* With short timeouts, it would declare healthy members failed. */
 	if (v_where(v, KEY_LAN_PROBE_INTERVAL) == NULL)
 		g->lan.probe_interval = 0;
 	if (v_where(v, KEY_LAN_PROBE_TIMEOUT) == NULL)
