@@ -11,7 +11,9 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/hint.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/socket.h"
 
 enum view { VIEW_BRIEF, VIEW_TAGS, VIEW_AGENTS };
 
@@ -285,6 +287,43 @@ cmd_leave(struct ctl *c, int argc, char **argv)
 	return 0;
 }
 
+/* Returns true if the agent is a client that shuns all servers that are alive. */
+static bool
+shuns_all_servers(struct ctl *c)
+{
+	struct answer	ans;
+	bool		shuns;
+
+	if (request_any(c, "GET", "/v1/status/leader", NULL, NULL, &ans) == -1)
+		return false;
+	shuns = hint_is_shunning(ans.body);
+	answer_free(&ans);
+	return shuns;
+}
+
+/* Returns 0, or -1 after printing the error. */
+static int
+send_force_leave(struct ctl *c, const char *path)
+{
+	const char	*what = "force leaving";
+	struct answer	 ans;
+	long		 status;
+	int		 rc;
+
+	if (request_any(c, "PUT", path, NULL, what, &ans) == -1)
+		return -1;
+	status = ans.status;
+	answer_free(&ans);
+	if (status == 200)
+		return 0;
+	/* Such a client can look up no token until this command releases it. */
+	if (status == 403 && shuns_all_servers(c))
+		socket_override_environment(c);
+	rc = request(c, "PUT", path, NULL, what, &ans);
+	answer_free(&ans);
+	return rc;
+}
+
 int
 cmd_force_leave(struct ctl *c, int argc, char **argv)
 {
@@ -296,7 +335,6 @@ cmd_force_leave(struct ctl *c, int argc, char **argv)
 		  "Act only on the WAN pool. NODE is NAME.DATACENTER.", NULL },
 		{ 0 }
 	};
-	struct answer		 ans;
 	char			*path, *name;
 	int			 i, rc;
 
@@ -313,9 +351,8 @@ cmd_force_leave(struct ctl *c, int argc, char **argv)
 	    prune ? "?prune" : "");
 	if (wan)
 		add_param(&path, "wan", "1");
-	rc = request(c, "PUT", path, NULL, "force leaving", &ans);
+	rc = send_force_leave(c, path);
 	free(path);
 	free(name);
-	answer_free(&ans);
 	return rc == -1 ? 1 : 0;
 }

@@ -21,6 +21,8 @@ struct hint_response {
 };
 
 char *hint_for_response(const struct hint_response *);
+/* Returns true for the error of a client that shuns all live servers. */
+bool hint_is_shunning(const char *error);
 /*
  * For a denial that the token's form explains.  filed is the token in the file.
  * Each argument can be NULL.

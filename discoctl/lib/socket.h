@@ -13,8 +13,9 @@
  * disco's own commands also use the socket of "consul agent".  Consul's
  * commands do so only for root, and only if the cluster has tickets, because
  * such a cluster has given root no token.  Elsewhere, root's scripts for Consul
- * must not become administrators.  The exception is "maint -restart", an option
- * that Consul lacks.
+ * must not become administrators.  The exceptions are "maint -restart", an
+ * option that Consul lacks, and force-leave on a client that shuns all live
+ * servers, because that client cannot look up a token.
  */
 #ifndef DISCOCTL_LIB_SOCKET_H
 #define DISCOCTL_LIB_SOCKET_H
