@@ -303,6 +303,7 @@ is_valid(const struct home *h)
 		return false;
 	FOREACH_SERVER(s, h)
 		if (str_empty(s->name) || !is_cluster_id(s->cluster) ||
+		    s->shunned != server_of(h, s->cluster)->shunned ||
 		    (s->shunned && str_equal(s->cluster, h->cluster)))
 			return false;
 	return true;
