@@ -113,8 +113,10 @@ on_appended(struct rcore *c, uint64_t from, const struct peer_msg *m)
 	raft_index match;
 
 	if (c->core.state == RAFT_LEADER && m->term == c->core.current_term) {
-		if ((h = rcore_heard_of(c, from)) != NULL)
+		if ((h = rcore_heard_of(c, from)) != NULL) {
 			h->ms = c->now;
+			h->stalled = rcore_is_pulse(m);
+		}
 		/*
 		 * libraft does not hear a follower that waits to be readmitted,
 		 * so a leader that cannot commit without it steps down.

@@ -27,12 +27,14 @@ is_endless(const struct stall *s)
 	    s->steps / 1024 > (uint64_t)self.ru_maxrss;
 }
 
-/* Records that a server has been stalled for the last ms. */
-static void
-count_stall(struct stall *s, uint64_t now, uint64_t ms)
+void
+replica_count_stall(struct replica *r, uint64_t ms)
 {
-	uint64_t	repaid_ms;
+	struct stall	*s = &r->stall;
+	uint64_t	 now = ev_now(r->ev), repaid_ms;
 
+	if (ms == 0)
+		return;
 	ms = MIN(ms, now - s->counted_ms);
 	s->counted_ms = now;
 	/* A server that always stalls must not stop the expiry of locks. */
@@ -64,10 +66,15 @@ pulse_if_due(struct replica *r)
 	apply_mark_advance();
 	if (!r->running)
 		return;
-	count_stall(s, now, ms);
-	/* Its first interval counts, so stalls cannot hide a dead leader. */
-	rcore_pulse(r->core, now, s->begun ? ms : ms - MIN(ms, interval));
+	/*
+	 * The first interval passes as ordinary time.  So a series of short
+	 * stalls cannot hide a dead leader, or use up the credit.
+	 */
+	if (!s->begun)
+		ms -= MIN(ms, interval);
 	s->begun = true;
+	replica_count_stall(r, ms);
+	rcore_pulse(r->core, now, ms);
 	conns_push(r->peers);
 }
 
@@ -91,12 +98,6 @@ replica_note_applied(struct replica *r)
 {
 	r->stall.steps = 0;
 	pulse_if_due(r);
-}
-
-void
-replica_note_follower_stall(struct replica *r)
-{
-	count_stall(&r->stall, ev_now(r->ev), r->heartbeat_ms);
 }
 
 uint64_t

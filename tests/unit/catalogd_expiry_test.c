@@ -439,7 +439,25 @@ START_TEST(time_of_long_work_does_not_count_against_a_lease)
 	work(600);
 	while (strcmp(status_of(&w, "1"), "passing") == 0)
 		world_run(&w, 10);
-	ck_assert_uint_ge(ev_now(w.ev) - since, 1500);
+	ck_assert_uint_ge(ev_now(w.ev) - since, 1400);
+	world_clear(&w);
+}
+END_TEST
+
+/* A busy server has many such turns, which must not use up the credit. */
+START_TEST(first_interval_of_long_work_counts_against_a_lease)
+{
+	struct world	w;
+	uint64_t	since, before;
+
+	world_setup(&w);
+	world_run(&w, 10);
+	since = ev_now(w.ev);
+	before = replica_stalled_ms(w.srv->replica);
+	while (replica_stalled_ms(w.srv->replica) == before)
+		work(1);
+	ck_assert_uint_le(replica_stalled_ms(w.srv->replica) - before,
+	    ev_now(w.ev) - since - w.srv->replica->heartbeat_ms / 2);
 	world_clear(&w);
 }
 END_TEST
@@ -456,7 +474,7 @@ START_TEST(follower_that_always_stalls_only_slows_the_timers)
 	/* These are the heartbeats of several minutes, at one moment. */
 	for (int i = 0; i < 10000; i++) {
 		stall->counted_ms = 0;
-		replica_note_follower_stall(w.srv->replica);
+		replica_count_stall(w.srv->replica, 100);
 	}
 	ck_assert_uint_gt(replica_stalled_ms(w.srv->replica), before);
 	ck_assert_uint_le(replica_stalled_ms(w.srv->replica), before + 30000);
@@ -502,5 +520,6 @@ UNIT_MAIN("catalogd_expiry",
     ordinary_node_keeps_a_reserved_name,
     snapshot_and_new_leader_start_the_time_again,
     time_of_long_work_does_not_count_against_a_lease,
+    first_interval_of_long_work_counts_against_a_lease,
     follower_that_always_stalls_only_slows_the_timers,
     endless_loop_is_no_progress)

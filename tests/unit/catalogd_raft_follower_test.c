@@ -14,6 +14,7 @@
 #include "tests/unit/common_unit.h"
 #include "common/base/progress.h"
 
+#define STARVED_MS	400
 #define NENTRIES	200
 #define APPLY_US	10000	/* all entries take several election timeouts */
 
@@ -45,6 +46,8 @@ unread_bytes(const struct node *node)
 static void
 stall(const struct node *node)
 {
+	/* A process that must share its CPU sends its heartbeats late. */
+	usleep(STARVED_MS * 1000);
 	for (int i = 0, ms = 0; i < 3; i++)
 		for (int n = unread_bytes(node->peer);
 		    unread_bytes(node->peer) == n; usleep(1000)) {
@@ -225,7 +228,8 @@ START_TEST(a_follower_tells_its_leader_of_a_long_entry)
 	    (const uint8_t *)"x", 1, NULL), 0);
 	while (nodes[1].applied == 0 || unread_bytes(&nodes[0]) > 0)
 		step(nodes);
-	ck_assert_uint_gt(replica_stalled_ms(nodes[0].replica), stalled);
+	ck_assert_uint_gt(replica_stalled_ms(nodes[0].replica) - stalled,
+	    STARVED_MS / 2);
 	teardown(nodes);
 }
 END_TEST
