@@ -22,12 +22,12 @@ start_instances() {
 	CANARY_PID=$!
 }
 
-# instances_json [TOKEN]: prints their definitions, with 45%, 45% and 10% in HAProxy's unit.
+# instances_json [TOKEN]: prints their definitions, with the weights 45, 45 and 10.
 # They have no checks, so a dead one stays in DNS.
 instances_json() {
 	jq -n --arg token "${1:-}" '[["a", 2, 45], ["b", 3, 45], ["canary", 4, 10]] |
 	    { services: map({ name: "web", id: .[0], address: "10.0.0.\(.[1])", port: 8080,
-	    token: $token, weights: { passing: (.[2] * 256), warning: 1 } }) }'
+	    token: $token, weights: { passing: .[2], warning: 1 } }) }'
 }
 
 # java_advice: prints the guide's options for Java, and writes the guide's file for them into $T.

@@ -7,7 +7,7 @@ import sys
 import time
 import uuid
 
-DRAIN_S = 1  # The recipe covers only requests that are shorter than its sleep.
+DRAIN_S = 4  # The recipe covers only requests that are shorter than its sleep.
 READY_AT = time.monotonic() + 3
 IDENTITY = uuid.uuid4().hex.encode()
 QUERY = b"\0\1\0\0\0\1\0\0\0\0\0\0\3web\7service\6consul\0\0\1\0\1"
