@@ -179,15 +179,6 @@ files_keyring_confirm(struct pool *p)
 	p->key_unconfirmed = false;
 }
 
-static void
-on_keys_saved(void *arg, int error)
-{
-	struct pool	*p = arg;
-
-	on_keyring_changed(p, error);
-	p->keys_saved(p, error == 0 ? NULL : writer_strerror(error));
-}
-
 /*
  * Reads the carry-over file, which has a text for each pool, ended by a NUL.
  * They are empty until the keys change.  The caller wipes the buffer.
@@ -235,16 +226,50 @@ take_carried(struct pool *p)
 	return keyring_count(p->ring) > 0;
 }
 
+static void
+store_keys(struct pool *p, const struct keyring *ring, writer_done_fn *done)
+{
+	p->keyring_new = false;
+	if (!has_file(p, FILE_KEYRING))
+		carry_keys(p, ring);
+	files_keyring_confirm(p);
+	write_keyring(p, FILE_KEYRING, ring, done);
+}
+
+/*
+ * No request reaches a server that is alone in its WAN pool, as it is behind a
+ * firewall.  That pool then follows the LAN pool, if both have the same keys.
+ */
+static bool
+wan_follows(const struct pool *p)
+{
+	const struct pool	*wan = &p->g->wan;
+
+	return !p->wan && wan->serf != NULL &&
+	    swim_count_up(serf_swim(wan->serf)) <= 1 &&
+	    keyring_equal(p->ring, wan->ring);
+}
+
+static void
+on_keys_saved(void *arg, int error)
+{
+	struct pool	*p = arg, *wan = &p->g->wan;
+	const bool	 follows = error == 0 && wan_follows(p);
+
+	on_keyring_changed(p, error);
+	p->keys_saved(p, error == 0 ? NULL : writer_strerror(error));
+	if (follows) {
+		keyring_restore(wan->ring, p->ring);
+		store_keys(wan, wan->ring, on_keyring_changed);
+	}
+}
+
 void
 files_save_keys(struct pool *p, const struct keyring *ring,
     void (*done)(void *, const char *))
 {
-	p->keyring_new = false;
 	p->keys_saved = done;
-	if (!has_file(p, FILE_KEYRING))
-		carry_keys(p, ring);
-	files_keyring_confirm(p);
-	write_keyring(p, FILE_KEYRING, ring, on_keys_saved);
+	store_keys(p, ring, on_keys_saved);
 }
 
 void

@@ -73,6 +73,17 @@ keyring_restore(struct keyring *k, const struct keyring *from)
 	k->n = from->n;
 }
 
+bool
+keyring_equal(const struct keyring *a, const struct keyring *b)
+{
+	bool	same = a->n == b->n;
+
+	for (size_t i = 0; same && i < a->n; i++)
+		same = a->key[i].len == b->key[i].len &&
+		    memcmp(a->key[i].bytes, b->key[i].bytes, a->key[i].len) == 0;
+	return same;
+}
+
 size_t
 keyring_count(const struct keyring *k)
 {

@@ -25,6 +25,8 @@ void crypt_init(void);
 struct keyring *keyring_new(void);
 void keyring_free(struct keyring *);	/* wipes; NULL is fine */
 size_t keyring_count(const struct keyring *);
+/* Returns true for the same keys in the same order. */
+bool keyring_equal(const struct keyring *, const struct keyring *);
 /* A copy, for keyring_restore(). */
 struct keyring *keyring_dup(const struct keyring *);
 void keyring_restore(struct keyring *, const struct keyring *);
