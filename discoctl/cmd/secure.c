@@ -11,6 +11,7 @@
 
 #include "common/pki/secure_phase.h"
 #include "common/base/duration.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "common/types/phase.h"
@@ -448,16 +449,45 @@ await_returning(struct secure *s)
 }
 
 /*
+ * Names each node that has left with the cluster's keys, as one does that is
+ * rebooting.  Returns true if there is none.
+ */
+static bool
+none_has_left(const struct secure *s)
+{
+	const struct json	*m = s->members.json;
+	struct place		 p;
+	bool			 none = true;
+
+	for (m = m != NULL ? m->child : NULL; m != NULL; m = m->next) {
+		const char	*name = text_of(m, "Name");
+
+		read_place(m, &p);
+		if (number_of(m, "Status") != LEFT || p.order == 0 ||
+		    is_stranger(s, &p))
+			continue;
+		say_out(name, STEP_CLOSED, "it has left, and would miss the "
+		    "new gossip key; start it, or run: discoctl force-leave "
+		    "-prune", shell_operands(name, NULL).text);
+		none = false;
+	}
+	return none;
+}
+
+/*
  * Prepares the step to the phase closed.  Returns 1 if the keys must stay,
  * because not every node could follow, 0 if not, and -1 on an error.
  */
 static int
 prepare_closing(struct secure *s)
 {
+	int	keep;
+
 	sleep(EDIT_S);
 	if (look(s, "retrieving members") == -1)
 		return -1;
-	return s->except.n > 0 ? 1 : is_federated(s);
+	keep = s->except.n > 0 ? 1 : is_federated(s);
+	return keep == 0 && !none_has_left(s) ? -1 : keep;
 }
 
 static int
