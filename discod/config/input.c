@@ -208,20 +208,23 @@ fill_empty_policy(const struct last_run *last, struct values *vs)
 	    str_equal(last->record.default_policy, "allow") ? "allow" : "deny");
 }
 
-/* The operator may have expected the last list to replace the others. */
+/*
+ * Warns of the joined lists of blocks, or of the other ones.  The operator may
+ * have expected the last part to replace the others.
+ */
 static void
-warn_of_joined(const struct json *j, const char *path, const char *file,
-    struct strs *warnings)
+warn_of_joined(const struct json *j, bool blocks, const char *path,
+    const char *file, struct strs *warnings)
 {
 	char *inner;
 
-	if (hcl_is_joined(j) && j->child->type == JSON_STRING)
+	if (hcl_is_joined(j) && (j->child->type == JSON_OBJECT) == blocks)
 		warning(warnings, NULL, "%s:%u:%u: %s is repeated, and its "
-		    "parts are joined; write them as one list", file, j->line,
+		    "parts are joined; write them as one", file, j->line,
 		    j->col, path);
 	for (const struct json *m = j->child; m != NULL; m = m->next) {
 		inner = path_of_member(path, m);
-		warn_of_joined(m, inner, file, warnings);
+		warn_of_joined(m, blocks, inner, file, warnings);
 		free(inner);
 	}
 }
@@ -237,10 +240,13 @@ apply_source(struct input *in, const struct source *src)
 	if (in->flags->environment)
 		environment_expand(src->tree, getenv, src->file, &empty, p);
 	hold_back_acls(in, src);
+	/* An upgrade makes the earlier parts of a block count. */
+	if (in->flags->validate || in->last.agent == LAST_EARLIER_DISCO)
+		warn_of_joined(src->tree, true, "", src->file, &c->warnings);
 	if (p->line.n == before)
 		values_tree(c->values, in->defs, src->tree, src->file,
 		    &c->warnings, p);
-	warn_of_joined(src->tree, "", src->file, &c->warnings);
+	warn_of_joined(src->tree, false, "", src->file, &c->warnings);
 	template_note_empty(c->values, &empty);
 	fill_empty_policy(&in->last, c->values);
 	protections_record(c->record, c->values, src->file);
