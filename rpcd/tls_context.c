@@ -14,7 +14,7 @@
 #include "rpcd/tls_context.h"
 
 #define DEFAULT_CIPHERS		"HIGH:!aNULL"
-#define GROUPS			"X25519:P-256:P-384"
+#define GROUPS			"X25519:P-256:P-384:P-521"
 #define INTERMEDIATES_MAX	6
 
 static int
