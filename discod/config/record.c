@@ -53,9 +53,8 @@ record_text(const struct config_record *r)
 	return text;
 }
 
-/* Returns why the text is no record, or NULL. */
-static const char *
-decode(const char *text, size_t len, struct config_record *r)
+const char *
+record_decode(const char *text, size_t len, struct config_record *r)
 {
 	char		 err[128];
 	struct json	*tree = json_parse(text, len, err, sizeof(err));
@@ -105,7 +104,7 @@ record_load(const char *data_dir, struct last_run *last, struct strs *warnings)
 		return;
 	xasprintf(&path, "%s/" RECORD_FILE, data_dir);
 	if ((text = file_read(path, RECORD_MAX, &len)) != NULL) {
-		if ((why = decode(text, len, &last->record)) == NULL)
+		if ((why = record_decode(text, len, &last->record)) == NULL)
 			last->agent = LAST_RECORDED;
 	} else if (errno == ENOENT || errno == ENOTDIR)
 		last->agent = unrecorded_agent(data_dir);

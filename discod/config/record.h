@@ -48,6 +48,8 @@ struct config_record *record_new(void);
 void record_free(struct config_record *);
 /* Returns the text of the file, which the caller frees, or NULL if too large. */
 char *record_text(const struct config_record *);
+/* Fills in a zeroed record.  Returns why the text is no record, or NULL. */
+const char *record_decode(const char *text, size_t len, struct config_record *);
 
 /*
  * Finds out what last ran in the data directory, which may be NULL.  An unusable
