@@ -6,7 +6,7 @@
  * An order says which step is in force: its last digit is the step, and a later
  * order is a greater number, also on the way back.  So a host that was away
  * knows whom to follow.  The servers keep the order in their log
- * (catalogd/server/rpc/secure_phase.h); a gossip tag only reports it.
+ * (catalogd/server/ca/secure_phase.h); a gossip tag only reports it.
  */
 #ifndef COMMON_PKI_SECURE_PHASE_H
 #define COMMON_PKI_SECURE_PHASE_H

@@ -36,7 +36,7 @@ struct server_env {
 	void	(*roots)(void *arg);
 	/*
 	 * Optional.  Reports that the security table, the gossip key or the
-	 * leader may have changed; see rpc/secure_phase.h.
+	 * leader may have changed; see ca/secure_phase.h.
 	 */
 	void	(*phase)(void *arg);
 	/*

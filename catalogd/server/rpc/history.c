@@ -14,7 +14,6 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/writers.h"
 #include "catalogd/server/rpc/authz_request.h"
-#include "catalogd/server/rpc/secure_phase.h"
 
 /* ---- Disco.Report ---- */
 
@@ -52,7 +51,8 @@ history_report_write(struct server *srv, void *arg, struct wbuf *entry,
 	if (!str_empty(q->keyring)) {
 		row.kind = (char *)(uintptr_t)HISTORY_KEYRING;
 		row.to = (char *)(uintptr_t)done_to_key(q->keyring);
-		phase_changed(srv);
+		if (srv->env.phase != NULL)
+			srv->env.phase(srv->env.arg);
 	}
 	if (history_recording(srv) && n != NULL && row.to != NULL)
 		store_entry_history(entry, &note);

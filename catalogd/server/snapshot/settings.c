@@ -4,7 +4,7 @@
 #include "catalogd/server/snapshot/settings.h"
 
 #include "catalogd/server/ca/cluster_ca.h"
-#include "catalogd/server/rpc/secure_phase.h"
+#include "catalogd/server/ca/secure_phase.h"
 #include "catalogd/server/snapshot/import_int.h"
 #include "common/base/util.h"
 #include "common/types/ticket.h"

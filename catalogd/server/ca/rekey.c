@@ -5,10 +5,10 @@
 
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/ca/cluster_ca.h"
+#include "catalogd/server/ca/rekey.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/rpc/rekey.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"

@@ -12,14 +12,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/server/ca/rekey.h"
+#include "catalogd/server/ca/secure_phase.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/rpc/rekey.h"
 #include "catalogd/server/rpc/roster.h"
-#include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"

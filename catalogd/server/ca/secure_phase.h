@@ -3,8 +3,8 @@
  * settings that a backup needs to rebuild a secure cluster.  Both are rows of
  * the security table.
  */
-#ifndef CATALOGD_SERVER_RPC_SECURE_PHASE_H
-#define CATALOGD_SERVER_RPC_SECURE_PHASE_H
+#ifndef CATALOGD_SERVER_CA_SECURE_PHASE_H
+#define CATALOGD_SERVER_CA_SECURE_PHASE_H
 
 #include <stdbool.h>
 #include <stdint.h>

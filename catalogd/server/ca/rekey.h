@@ -6,8 +6,8 @@
  * that any later leader finishes the work.  catalogd/catalogd_phase.c makes the
  * calls.  A row counts only for the order that it was written with.
  */
-#ifndef CATALOGD_SERVER_RPC_REKEY_H
-#define CATALOGD_SERVER_RPC_REKEY_H
+#ifndef CATALOGD_SERVER_CA_REKEY_H
+#define CATALOGD_SERVER_CA_REKEY_H
 
 #include <stdbool.h>
 #include <stdint.h>
