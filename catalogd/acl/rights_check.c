@@ -7,8 +7,8 @@
  * that the server reports as changed are looked up.
  *
  * Consul ignores the batch, and returns the index of its token table.  After
- * that index has changed, each token is looked up.  It does not show a change of
- * a policy or role, so a few more lookups run each round.
+ * that index has changed, each token is looked up.  It does not show a change
+ * of a policy or role, so a few more lookups run each round.
  */
 #include <stdlib.h>
 #include <string.h>
