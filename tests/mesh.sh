@@ -42,6 +42,11 @@ still_open() {
 	awaited held_beyond $(($(grep -c open "$HELD") + 1)) && no_match closed "$HELD"
 }
 
+# has_claim NODE OWNER CONDITION: the agent has recorded a use of a port that meets jq's condition.
+has_claim() {
+	like "any(.Ports.Claimants[] | select(.Owner == \"$2\") | .Uses[]?; $3)" cat "$T/$1/data/catalog/sidecar-claims"
+}
+
 # The user that a transparent sidecar runs as.
 PROXY_UID=101
 # redirect_traffic NODE [PORT]: sends the host's outbound TCP connections to a transparent
