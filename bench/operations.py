@@ -182,8 +182,7 @@ OPERATIONS = [
     Operation("Create a policy", "PUT acl/policy", {"Name": "p@", "Rules": RULES}, admin=True),
     Operation("Create a token", "PUT acl/token", TOKEN, admin=True),
     Operation("Log in with a JWT", "POST acl/login", LOGIN, count=50),
-    # OpenSSL 3.0 parses the new key slowly, which leaves the two about equal.
-    Operation("Get a leaf certificate", "GET agent/connect/ca/leaf/app@", count=40, limit=1.3),
+    Operation("Get a leaf certificate", "GET agent/connect/ca/leaf/app@", count=40),
     Operation("Fire an event", "PUT event/fire/deploy", "@", admin=True, count=25),
     # These come last, because their data would affect the others.
     Operation("Create a session beside 5,000", "PUT session/create", SESSION,

@@ -347,11 +347,13 @@ make_leaf(X509 *x, const struct signer *s, const struct ca_request *req,
 		NID_client_auth, NID_server_auth
 	};
 	int64_t				 from_s = begins(t);
+	EVP_PKEY			*key = X509_REQ_get0_pubkey(req->csr);
 	GENERAL_NAMES			*names;
 
 	return begin(x, t->serial, t->backdated ? backdate(from_s) : from_s,
 	    from_s + t->life_s) &&
-	    X509_set_pubkey(x, X509_REQ_get0_pubkey(req->csr)) == 1 &&
+	    (crt_set_p256_key(X509_get_X509_PUBKEY(x), key) ||
+	    X509_set_pubkey(x, key) == 1) &&
 	    name_leaf(x, req, t->cluster) &&
 	    X509_set_issuer_name(x, X509_get_subject_name(s->cert)) == 1 &&
 	    crt_add_use(x, use, NELEM(use)) &&

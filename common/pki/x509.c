@@ -163,6 +163,26 @@ crt_add_basic(X509 *x, bool ca)
 	return ok;
 }
 
+bool
+crt_set_p256_key(X509_PUBKEY *to, EVP_PKEY *key)
+{
+	unsigned char	*point = NULL;
+	char		 curve[32];
+	size_t		 len;
+
+	if (key == NULL || EVP_PKEY_get_base_id(key) != EVP_PKEY_EC ||
+	    EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL) != 1 ||
+	    strcmp(curve, SN_X9_62_prime256v1) != 0 ||
+	    (len = EVP_PKEY_get1_encoded_public_key(key, &point)) == 0)
+		return false;
+	if (X509_PUBKEY_set0_param(to, OBJ_nid2obj(NID_X9_62_id_ecPublicKey),
+	    V_ASN1_OBJECT, OBJ_nid2obj(NID_X9_62_prime256v1), point,
+	    (int)len) == 1)
+		return true;
+	OPENSSL_free(point);
+	return false;
+}
+
 static bool
 add_own_id(X509 *x)
 {
@@ -298,7 +318,9 @@ write_request(const char *name, const char *end, GENERAL_NAMES *names,
 
 	ok = pkey != NULL && req != NULL &&
 	    crt_add_short_cn(X509_REQ_get_subject_name(req), name, end) &&
-	    add_names(req, names) && X509_REQ_set_pubkey(req, pkey) == 1 &&
+	    add_names(req, names) &&
+	    (crt_set_p256_key(X509_REQ_get_X509_PUBKEY(req), pkey) ||
+	    X509_REQ_set_pubkey(req, pkey) == 1) &&
 	    X509_REQ_sign(req, pkey, EVP_sha256()) > 0 &&
 	    PEM_write_bio_X509_REQ(b, req) == 1;
 	if (ok)

@@ -43,6 +43,12 @@ bool crt_add_use(X509 *, const enum crt_use *, size_t n);
 /* Purposes by their NID_; none of them: no extension. */
 bool crt_add_purposes(X509 *, const int *nids, size_t n);
 bool crt_add_basic(X509 *, bool ca);
+/*
+ * Sets the public key of a certificate or request that will only be signed and
+ * encoded.  X509_set_pubkey() would encode the key and parse it again, which is
+ * slow.  Returns false if the key is of another type.
+ */
+bool crt_set_p256_key(X509_PUBKEY *, EVP_PKEY *);
 /* The key's ID, and that of the issuer's.  NULL: it signs itself. */
 bool crt_add_key_ids(X509 *, const X509 *issuer);
 /* The issuer's alone; one that has no ID gives none. */
