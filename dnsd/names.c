@@ -195,6 +195,13 @@ name_stop_watch(struct names *ns, struct name *e, enum name_state s)
 
 /* ---- parked queries ---- */
 
+/* Returns when the query arrived that is being answered. */
+static uint64_t
+query_time(const struct names *ns, uint64_t now)
+{
+	return ns->resumed != NULL ? ns->resumed->since : now;
+}
+
 int
 names_park(struct names *ns, const struct origin *o, const uint8_t *q,
     size_t len, uint64_t now, uint64_t deadline)
@@ -209,6 +216,7 @@ names_park(struct names *ns, const struct origin *o, const uint8_t *q,
 	}
 	p = xmalloc(sizeof(*p) + len);
 	p->name = ns->wanted;
+	p->since = query_time(ns, now);
 	p->deadline = deadline != 0 ? deadline : now + NAMES_WAIT_MS;
 	p->origin = *o;
 	p->len = len;
@@ -223,11 +231,15 @@ names_park(struct names *ns, const struct origin *o, const uint8_t *q,
 void
 name_unpark(struct names *ns, struct parked *p, bool failed)
 {
+	const struct parked	*outer = ns->resumed;
+
 	TAILQ_REMOVE(&p->name->parked, p, name_entry);
 	TAILQ_REMOVE(&ns->age, p, age_entry);
 	ns->nparked--;
 	ns->nturn -= p->name == ns->turn;
+	ns->resumed = p;
 	ns->ops->wake(p, failed, ns->arg);
+	ns->resumed = outer;
 	free(p);
 }
 
@@ -286,6 +298,21 @@ names_report(const struct names *ns, struct loop_report *report)
 	    NAMES_PARKED_MAX, ns->refused_parks);
 }
 
+/*
+ * A query can need several lookups in a row.  Over a slow link, it would never
+ * end if its first result expired while it waited for the next.
+ */
+static bool
+none_holds(const struct names *ns, const struct name *e, uint64_t now)
+{
+	uint64_t	ms = (uint64_t)ns->nnone * NAMES_NONE_EACH_MS;
+
+	if (ms < NAMES_NONE_MS)
+		ms = NAMES_NONE_MS;
+	return query_time(ns, now) < e->used + ms &&
+	    now - e->used < NAMES_NONE_MAX_MS;
+}
+
 static enum found
 find_known(struct names *ns, struct name *e, uint64_t now,
     const struct view **v)
@@ -295,7 +322,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	case NAME_KEPT:
 		break;
 	case NAME_NONE:
-		if (now - e->used < NAMES_NONE_MS)
+		if (none_holds(ns, e, now))
 			return e->failed ? FOUND_FAIL : FOUND_NONE;
 		break;
 	case NAME_WAITING:
@@ -486,7 +513,7 @@ forget_oldest_none(struct names *ns)
 }
 
 /* The name does not exist, or nobody can say: wakes the queries, and remembers
- * that for NAMES_NONE_MS. */
+ * that for a while. */
 static void
 give_up(struct names *ns, struct name *e, bool failed, uint64_t now)
 {

@@ -12,8 +12,9 @@
  *
  * On a server catalogd sends the list of all names, and what is not in it does
  * not exist.  On a client catalogd is asked for every unknown name, a limited
- * number at a time, and one that does not exist is remembered for a second.
- * Queries for further names are parked until it is their turn.
+ * number at a time.  Queries for further names are parked until it is their
+ * turn.  A name that does not exist is remembered briefly, and longer if there
+ * are many, so that polling them does not overload the servers.
  *
  * The list has the names and ids of prepared queries, and the prefixes of
  * templates ("prefix*").  Names of another datacenter ("web dc2") are in no
@@ -38,7 +39,9 @@
 
 #define NAMES_WAIT_MS 5000	/* a query waits that long for its view */
 #define NAMES_IDLE_MS 60000	/* a view without questions is dropped */
-#define NAMES_NONE_MS 1000	/* how long "no such name" is remembered */
+#define NAMES_NONE_MS 200	/* how long "no such name" or a failure holds */
+#define NAMES_NONE_EACH_MS 2	/* or this for each such name, if more */
+#define NAMES_NONE_MAX_MS 1000	/* but no longer than this */
 #define NAMES_UNKNOWN_MAX DNS_LOOKUPS_MAX /* asked for and not yet answered */
 #define NAMES_REUSE_MS 100	/* a query this much later is a second use */
 #define NAMES_NONE_MAX 4096	/* names remembered not to exist */
@@ -74,7 +77,7 @@ const uint8_t *origin_ip(const struct origin *, size_t *len);
 struct parked {
 	TAILQ_ENTRY(parked)	 name_entry, age_entry;
 	struct name		*name;
-	uint64_t		 deadline;
+	uint64_t		 since, deadline;
 	struct origin		 origin;
 	size_t			 len;
 	uint8_t			 query[];

@@ -16,7 +16,7 @@ enum name_state {
 	NAME_WAITING,	/* WATCH sent, no VIEW yet */
 	NAME_LIVE,	/* watched, and there is a view */
 	NAME_KEPT,	/* not watched; the last view is kept */
-	NAME_NONE	/* known not to exist, for NAMES_NONE_MS */
+	NAME_NONE	/* not found within NAMES_NONE_MAX_MS */
 };
 
 /* Views in the order of their eviction. */
@@ -70,6 +70,7 @@ struct names {
 	SLIST_HEAD(, removal)	  removals;	/* of saved views; unsaved */
 	struct parked_list	  age;		/* all parked queries */
 	struct name		 *wanted;	/* of the last FOUND_WAIT */
+	const struct parked	 *resumed;	/* the query being woken */
 	struct name		 *turn;		/* has no text; queries are parked
 						   here until a lookup can start */
 	size_t			  nturn;	/* counts those queries */

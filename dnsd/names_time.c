@@ -388,7 +388,7 @@ sweep_none(struct names *ns, uint64_t now)
 
 	/* The list is in order of time. */
 	while ((e = TAILQ_FIRST(&ns->none)) != NULL &&
-	    now - e->used >= NAMES_NONE_MS) {
+	    now - e->used >= NAMES_NONE_MAX_MS) {
 		name_set_state(ns, e, NAME_IDLE);
 		name_release(ns, e);
 	}

@@ -155,7 +155,7 @@ random_step(struct rng *rng, size_t *max)
 		names_failed(ns, VIEW_SERVICE, name_of(n), now);
 	else if (what < 960) {
 		(void)names_view(ns, VIEW_SERVICE, name_of(n), NULL, now);
-		now += NAMES_NONE_MS;
+		now += NAMES_NONE_MAX_MS;
 	} else if (what < 995)
 		names_tick(ns, now);
 	else if (what < 998)
@@ -164,7 +164,7 @@ random_step(struct rng *rng, size_t *max)
 		names_trim(ns, MAX, now);
 	/* A failure is cached for this long. */
 	if (what >= 900 && what < 930)
-		now += NAMES_NONE_MS;
+		now += NAMES_NONE_MAX_MS;
 }
 
 START_TEST(every_name_is_answered_within_the_limit)

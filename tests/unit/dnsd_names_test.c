@@ -25,6 +25,7 @@ struct world {
 	struct serve		*serve;
 	struct answer_conf	 conf;
 	struct nets		 own;
+	void			(*retry)(void);	/* of a query that is woken */
 };
 
 static struct world	w;
@@ -60,6 +61,8 @@ on_wake(const struct parked *p, bool failed, void *arg)
 	(void)arg;
 	snprintf(text, sizeof(text), "%.*s", (int)p->len, p->query);
 	say(failed ? "fail" : "wake", 0, text);
+	if (w.retry != NULL)
+		w.retry();
 }
 
 static const struct names_ops ops = { on_watch, on_unwatch, on_wake };
@@ -157,7 +160,7 @@ START_TEST(a_query_is_given_up_after_five_seconds)
 }
 END_TEST
 
-START_TEST(a_name_that_is_not_is_remembered_for_a_second)
+START_TEST(a_name_that_is_not_is_remembered_briefly)
 {
 	ck_assert_int_eq(find(VIEW_NODE, "x"), FOUND_WAIT);
 	park("q1");
@@ -167,6 +170,58 @@ START_TEST(a_name_that_is_not_is_remembered_for_a_second)
 	w.now += NAMES_NONE_MS;
 	ck_assert_int_eq(find(VIEW_NODE, "x"), FOUND_WAIT);
 	expect("watch 2 x\n");
+}
+END_TEST
+
+/* Asks for each name every 50 ms, for ten seconds.  Returns the lookups. */
+static unsigned
+poll_missing(unsigned names)
+{
+	unsigned	lookups = 0;
+	char		name[16];
+
+	for (int step = 0; step < 200; step++, w.now += 50) {
+		for (unsigned i = 0; i < names; i++) {
+			(void)snprintf(name, sizeof(name), "x%u", i);
+			if (find(VIEW_SERVICE, name) != FOUND_WAIT)
+				continue;
+			lookups++;
+			(void)names_view(w.ns, VIEW_SERVICE, name, NULL, w.now);
+			w.log[0] = '\0';
+		}
+		names_tick(w.ns, w.now);
+	}
+	return lookups;
+}
+
+START_TEST(many_missing_names_are_looked_up_less_often)
+{
+	ck_assert_uint_eq(poll_missing(100), 10 * 5 * 100);
+	ck_assert_uint_le(poll_missing(250), 10 * 500 + 250);
+	ck_assert_uint_le(poll_missing(2000), 10 * 2000);
+}
+END_TEST
+
+static void
+find_both(void)
+{
+	ck_assert_int_eq(find(VIEW_SERVICE, "b"), FOUND_NONE);
+	if (find(VIEW_SERVICE, "a.b") == FOUND_WAIT)
+		park("q1");
+}
+
+START_TEST(a_denial_holds_for_a_query_with_slow_lookups)
+{
+	ck_assert_int_eq(find(VIEW_SERVICE, "b"), FOUND_WAIT);
+	park("q1");
+	w.retry = find_both;
+	w.now += 2 * (uint64_t)NAMES_NONE_MS;
+	ck_assert_int_eq(names_view(w.ns, VIEW_SERVICE, "b", NULL, w.now), 0);
+	w.now += 2 * (uint64_t)NAMES_NONE_MS;
+	w.log[0] = '\0';
+	ck_assert_int_eq(names_view(w.ns, VIEW_SERVICE, "a.b", NULL, w.now), 0);
+	expect("unwatch 1 a.b\nwake 0 q1\n");
+	ck_assert_int_eq(find(VIEW_SERVICE, "b"), FOUND_WAIT);
 }
 END_TEST
 
@@ -742,7 +797,9 @@ main(void)
 	tcase_add_checked_fixture(c, setup, teardown);
 	tcase_add_test(c, first_question_watches_and_waits_for_the_view);
 	tcase_add_test(c, a_query_is_given_up_after_five_seconds);
-	tcase_add_test(c, a_name_that_is_not_is_remembered_for_a_second);
+	tcase_add_test(c, a_name_that_is_not_is_remembered_briefly);
+	tcase_add_test(c, many_missing_names_are_looked_up_less_often);
+	tcase_add_test(c, a_denial_holds_for_a_query_with_slow_lookups);
 	tcase_add_test(c, an_exact_list_denies_without_asking);
 	tcase_add_test(c, a_list_has_queries_and_what_templates_begin_with);
 	tcase_add_test(c, what_is_above_a_node_is_not_denied);

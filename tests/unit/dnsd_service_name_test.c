@@ -448,7 +448,7 @@ START_TEST(a_client_follows_the_absence_of_shorter_names)
 	names_stats(w.ns, &st);
 	ck_assert_uint_eq(st.views, 1);
 	ck_assert_uint_eq(resolve("a.b.c"), BIT(0));
-	w.now += 2 * (uint64_t)NAMES_NONE_MS;
+	w.now += 2 * (uint64_t)NAMES_NONE_MAX_MS;
 	names_tick(w.ns, w.now);
 	names_unlinked(w.ns, w.now);
 	ck_assert_uint_eq(resolve("a.b.c"), BIT(0));
