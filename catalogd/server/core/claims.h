@@ -7,6 +7,10 @@
  * and the sessions that it binds rows to.  A write with other permissions waits
  * until that entry has been applied.
  *
+ * A write that changes neither its node nor the owner of a row claims only the
+ * IDs of its services and checks.  Such writes to one node share a commit.
+ * They and the writes that claim the whole node wait for each other.
+ *
  * An update of an ACL object would create it again if a deletion were applied
  * first.  One deletion can remove many objects, so it claims all of them.
  *
