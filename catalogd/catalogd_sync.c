@@ -15,8 +15,14 @@
 #define COORD_ASK_MS	5000
 #define COORD_SEND_MS	30000
 
+struct sync_slot {
+	struct catalogd		*catalogd;
+	struct route_call	*call;		/* NULL: the slot is free */
+	uint64_t		 began_ms;
+};
+
 struct sync_calls {
-	struct route_call	*sync;
+	struct sync_slot	 slots[SYNC_SLOTS];
 	struct call		*ask;	/* asks gossipd for the coordinate */
 	struct route_call	*coord;
 	bool			 announced;	/* the first sync */
@@ -44,33 +50,52 @@ announce_first_sync(struct catalogd *c)
 	agent_log_as_consul(LOG_CONSUL_MODULE, "Synced node info");
 }
 
+/* The oldest call shows whether the servers are slow. */
+static void
+report_oldest_call(struct catalogd *c)
+{
+	const struct sync_slot	*slot = c->sync_calls->slots;
+	uint64_t		 oldest = 0;
+
+	for (size_t i = 0; i < SYNC_SLOTS; i++)
+		if (slot[i].call != NULL &&
+		    (oldest == 0 || slot[i].began_ms < oldest))
+			oldest = slot[i].began_ms;
+	notes_sync_began(c, oldest);
+}
+
 static void
 on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
     size_t len, void *arg)
 {
-	struct catalogd	*c = arg;
+	struct sync_slot	*slot = arg;
+	struct catalogd		*c = slot->catalogd;
 
-	c->sync_calls->sync = NULL;
+	slot->call = NULL;
 	if (status != CALL_OK && error == NULL)
 		error = "no response";
 	doubt_agent_token(c, status, error);
-	sync_answer(c->sync, status == CALL_OK ? NULL : error, p, len,
-	    ev_now(c->ev));
+	sync_answer(c->sync, (size_t)(slot - c->sync_calls->slots),
+	    status == CALL_OK ? NULL : error, p, len, ev_now(c->ev));
 	if (sync_heard(c->sync) == SYNC_ALONE)
 		leader_doubt(c);
 	announce_first_sync(c);
-	notes_sync_began(c, 0);
+	report_oldest_call(c);
 	catalogd_wake(c);
 }
 
 static void
-sync_call(const char *method, struct schema *s, const void *body, void *arg)
+sync_call(size_t n, const char *method, struct schema *s, const void *body,
+    void *arg)
 {
-	struct catalogd	*c = arg;
+	struct catalogd		*c = arg;
+	struct sync_slot	*slot = &c->sync_calls->slots[n];
 
-	notes_sync_began(c, ev_now(c->ev));
-	c->sync_calls->sync = route_call(method, s, body, SYNC_MS,
-	    on_sync_answer, c, c->route);
+	slot->catalogd = c;
+	slot->began_ms = ev_now(c->ev);
+	slot->call = route_call(method, s, body, SYNC_MS, on_sync_answer, slot,
+	    c->route);
+	report_oldest_call(c);
 }
 
 /*
@@ -178,8 +203,9 @@ catalogd_sync_stop(struct catalogd *c)
 
 	if (calls == NULL)
 		return;
-	if (calls->sync != NULL)
-		route_cancel(calls->sync, c->route);
+	for (size_t i = 0; i < SYNC_SLOTS; i++)
+		if (calls->slots[i].call != NULL)
+			route_cancel(calls->slots[i].call, c->route);
 	if (calls->coord != NULL)
 		route_cancel(calls->coord, c->route);
 	if (calls->ask != NULL)

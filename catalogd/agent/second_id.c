@@ -32,13 +32,12 @@ second_id_find_first(struct agent *a, const struct health_check *chk)
 }
 
 static bool
-is_ttl_with_prefix(const struct local_check *c, const char *prefix)
+has_prefix(const struct local_check *c, const char *prefix)
 {
 	char	*first, *own;
 	bool	 found;
 
-	if (c->deleted || c->kind != CHECK_TTL ||
-	    (first = check_id_first(&c->chk)) == NULL)
+	if (c->deleted || (first = check_id_first(&c->chk)) == NULL)
 		return false;
 	own = check_id_second_prefix(first);
 	found = strcmp(own, prefix) == 0;
@@ -47,17 +46,42 @@ is_ttl_with_prefix(const struct local_check *c, const char *prefix)
 	return found;
 }
 
-struct local_check *
-second_id_next_ttl(struct agent *a, const char *id, struct local_check *c)
+static struct local_check *
+next_wanted(struct agent *a, const char *id, struct local_check *c,
+    bool (*wanted)(const struct local_check *))
 {
 	char			*prefix = check_id_second_prefix(id);
 	struct local_check	 key = { .chk.check_id = prefix };
 
 	c = c != NULL ? RB_NEXT(local_checks, &a->checks, c) :
 	    RB_NFIND(local_checks, &a->checks, &key);
-	while (c != NULL && !is_ttl_with_prefix(c, prefix))
+	while (c != NULL && !(wanted(c) && has_prefix(c, prefix)))
 		c = strncasecmp(c->chk.check_id, prefix, strlen(prefix)) != 0 ?
 		    NULL : RB_NEXT(local_checks, &a->checks, c);
 	free(prefix);
 	return c;
+}
+
+static bool
+is_ttl(const struct local_check *c)
+{
+	return c->kind == CHECK_TTL;
+}
+
+struct local_check *
+second_id_next_ttl(struct agent *a, const char *id, struct local_check *c)
+{
+	return next_wanted(a, id, c, is_ttl);
+}
+
+static bool
+is_unsynced(const struct local_check *c)
+{
+	return !c->in_sync;
+}
+
+struct local_check *
+second_id_next_unsynced(struct agent *a, const char *id, struct local_check *c)
+{
+	return next_wanted(a, id, c, is_unsynced);
 }

@@ -18,5 +18,8 @@ struct local_check *second_id_find_first(struct agent *,
  */
 struct local_check *second_id_next_ttl(struct agent *, const char *id,
     struct local_check *);
+/* The same for the checks of any kind that the servers still have to get. */
+struct local_check *second_id_next_unsynced(struct agent *, const char *id,
+    struct local_check *);
 
 #endif

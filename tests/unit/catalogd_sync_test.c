@@ -14,23 +14,48 @@
 
 static char err[1024];
 
-/* The last call that left, decoded by its method. */
+struct open_call {
+	char		*method;	/* NULL: the slot is free */
+	struct wbuf	 body;
+	int		 turn;		/* 0 once the test has looked at it */
+};
+
+/* The calls that await their responses. */
 struct wire {
-	char	*method;
-	struct wbuf body;
-	int	 n;
+	struct open_call call[SYNC_SLOTS];
+	size_t		 current;	/* the slot to answer next */
+	int		 n, sent;
 };
 
 static void
-on_call(const char *method, struct schema *s, const void *body, void *arg)
+on_call(size_t slot, const char *method, struct schema *s, const void *body,
+    void *arg)
 {
-	struct wire	*w = arg;
+	struct wire		*w = arg;
+	struct open_call	*c = &w->call[slot];
 
+	ck_assert_ptr_null(c->method);
 	w->n++;
-	free(w->method);
-	w->method = xstrdup(method);
-	wb_reset(&w->body);
-	schema_encode(s, body, &w->body);
+	c->method = xstrdup(method);
+	c->turn = ++w->sent;
+	wb_reset(&c->body);
+	schema_encode(s, body, &c->body);
+}
+
+/* Selects the oldest call that is new to the test.  Returns its method. */
+static const char *
+next_call(struct wire *w)
+{
+	struct open_call	*oldest = NULL;
+
+	for (struct open_call *c = w->call; c < w->call + SYNC_SLOTS; c++)
+		if (c->turn != 0 && (oldest == NULL || c->turn < oldest->turn))
+			oldest = c;
+	if (oldest == NULL)
+		return NULL;
+	oldest->turn = 0;
+	w->current = (size_t)(oldest - w->call);
+	return oldest->method;
 }
 
 struct bench {
@@ -75,25 +100,36 @@ teardown(struct bench *b)
 	sync_free(b->s);
 	agent_free(b->a);
 	effects_clear(&b->e);
-	free(b->w.method);
-	wb_free(&b->w.body);
+	for (size_t i = 0; i < SYNC_SLOTS; i++) {
+		free(b->w.call[i].method);
+		wb_free(&b->w.call[i].body);
+	}
 }
 
 #define called(b, want) do {						\
-	ck_assert_ptr_nonnull((b)->w.method);				\
-	ck_assert_str_eq((b)->w.method, want);				\
-	free((b)->w.method);						\
-	(b)->w.method = NULL;						\
+	const char *next_method = next_call(&(b)->w);			\
+	ck_assert_pstr_eq(next_method, want);				\
 } while (0)
-#define idle(b) ck_assert_ptr_null((b)->w.method)
+#define idle(b) called(b, NULL)
+
+/* Answers the call that the test has looked at last, or else the oldest. */
+static void
+respond(struct bench *b, const char *error, const uint8_t *p, size_t len)
+{
+	if (b->w.call[b->w.current].method == NULL ||
+	    b->w.call[b->w.current].turn != 0)
+		ck_assert_ptr_nonnull(next_call(&b->w));
+	str_set(&b->w.call[b->w.current].method, NULL);
+	sync_answer(b->s, b->w.current, error, p, len, b->now);
+}
 
 static void
 body(struct bench *b, struct schema *s, void *obj)
 {
-	const char	*why;
+	const struct wbuf	*w = &b->w.call[b->w.current].body;
+	const char		*why;
 
-	ck_assert_int_eq(schema_decode_all(s, b->w.body.p, b->w.body.len,
-	    obj, &why), 0);
+	ck_assert_int_eq(schema_decode_all(s, w->p, w->len, obj, &why), 0);
 }
 
 static void
@@ -103,14 +139,14 @@ answer(struct bench *b, struct schema *s, const void *obj)
 
 	wb_init(&w, 0);
 	schema_encode(s, obj, &w);
-	sync_answer(b->s, NULL, w.p, w.len, b->now);
+	respond(b, NULL, w.p, w.len);
 	wb_free(&w);
 }
 
 static void
 answer_ok(struct bench *b)
 {
-	sync_answer(b->s, NULL, (const uint8_t *)"\x80", 1, b->now);
+	respond(b, NULL, (const uint8_t *)"\x80", 1);
 }
 
 /* What the servers hold. */
@@ -363,7 +399,7 @@ START_TEST(strays_are_deregistered_but_what_the_leader_owns)
 	ck_assert_str_eq(d.check_id, "stray");
 	ck_assert_str_eq(str_or(d.service_id, ""), "");
 	schema_clear(&deregister_request_schema, &d);
-	sync_answer(b.s, "Unknown check 'stray'", NULL, 0, b.now);
+	respond(&b, "Unknown check 'stray'", NULL, 0);
 	idle(&b);
 	ck_assert(RB_EMPTY(&b.a->services) && RB_EMPTY(&b.a->checks));
 	held_clear(&h);
@@ -454,7 +490,7 @@ START_TEST(changes_are_pushed_although_the_catalog_is_too_large_to_read)
 	setup(&b);
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "response too large (limit: 1 bytes)", NULL, 0, b.now);
+	respond(&b, "response too large (limit: 1 bytes)", NULL, 0);
 	ck_assert_ptr_nonnull(strstr(warned, "response too large"));
 	ck_assert_int_eq(sync_heard(b.s), SYNC_ANSWERED);
 	called(&b, "Catalog.Register");
@@ -485,6 +521,7 @@ START_TEST(unknown_rows_are_removed_in_the_turns_of_their_service)
 	full(&b, &h);
 	ck_assert_uint_eq(limit_used(b.a->check_limit), 0);
 	answer_ok(&b);
+	called(&b, "Catalog.Deregister");
 	body(&b, &deregister_request_schema, &r);
 	ck_assert_str_eq(r.check_id, "c9");
 	schema_clear(&deregister_request_schema, &r);
@@ -624,7 +661,7 @@ START_TEST(a_failed_repair_is_retried_and_delays_no_change)
 	sync_repair(b.s);
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "No cluster leader", NULL, 0, b.now);
+	respond(&b, "No cluster leader", NULL, 0);
 	sync_repair(b.s);
 	due = sync_run(b.s, b.now);
 	ck_assert_uint_ge(due, b.now + 15 * SEC);
@@ -668,7 +705,7 @@ START_TEST(repairs_do_not_postpone_the_periodic_run)
 	sync_run(b.s, b.now = due - 1);
 	answer_repair(&b, &h);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "No cluster leader", NULL, 0, b.now);
+	respond(&b, "No cluster leader", NULL, 0);
 	ck_assert_uint_eq(sync_run(b.s, b.now), due);
 	held_clear(&h);
 	teardown(&b);
@@ -765,8 +802,7 @@ START_TEST(refused_by_acls_waits_for_the_next_full_run)
 	    sizeof(err));
 	full(&b, &h);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "rpc error making call: Permission denied", NULL, 0,
-	    b.now);
+	respond(&b, "rpc error making call: Permission denied", NULL, 0);
 	idle(&b);
 	sync_changed(b.s);
 	sync_run(b.s, b.now);
@@ -811,8 +847,7 @@ START_TEST(a_refusal_is_said_once_with_the_token_that_lacks_the_right)
 	for (i = 0; i < 3; i++) {
 		full(&b, &h);
 		called(&b, "Catalog.Register");
-		sync_answer(b.s, "rpc error: Permission denied", NULL, 0,
-		    b.now);
+		respond(&b, "rpc error: Permission denied", NULL, 0);
 		idle(&b);
 	}
 	ck_assert_int_eq(nwarned, 1);
@@ -823,7 +858,7 @@ START_TEST(a_refusal_is_said_once_with_the_token_that_lacks_the_right)
 	tokens_set(t, TOKEN_DEFAULT, "new");
 	full(&b, &h);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	ck_assert_int_eq(nwarned, 2);
 	ck_assert_str_eq(warned, "service w1: the servers rejected its "
 	    "registration: ACL not found: the servers do not recognize "
@@ -834,7 +869,7 @@ START_TEST(a_refusal_is_said_once_with_the_token_that_lacks_the_right)
 	answer_ok(&b);
 	full(&b, &h);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	ck_assert_int_eq(nwarned, 3);
 	held_clear(&h);
 	teardown(&b);
@@ -858,21 +893,21 @@ START_TEST(what_the_servers_say_is_kept_until_they_take_it)
 	called(&b, "Catalog.Register");
 	ck_assert_ptr_null(l->untold.why);
 	b.now = 5000;
-	sync_answer(b.s, "rpc error: Permission denied", NULL, 0, b.now);
+	respond(&b, "rpc error: Permission denied", NULL, 0);
 	ck_assert_str_eq(l->untold.why, "Permission denied: the token that it "
 	    "was registered with needs service:write on \"web\"");
 	/* The same again leaves the time as it is. */
 	full(&b, &h);
 	called(&b, "Catalog.Register");
 	b.now = 6000;
-	sync_answer(b.s, "rpc error: Permission denied", NULL, 0, b.now);
+	respond(&b, "rpc error: Permission denied", NULL, 0);
 	ck_assert_uint_eq(l->untold.since_ms, 5000);
 	/* Other errors are kept, too, within bounds. */
 	full(&b, &h);
 	called(&b, "Catalog.Register");
 	memset(longer, 'x', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
-	sync_answer(b.s, longer, NULL, 0, b.now);
+	respond(&b, longer, NULL, 0);
 	ck_assert_uint_eq(strlen(l->untold.why), 512);
 	ck_assert_uint_eq(l->untold.since_ms, 5000);
 	full(&b, &h);
@@ -899,14 +934,14 @@ START_TEST(what_lacks_a_right_keeps_nothing_else_from_the_servers)
 		sync_full(b.s, b.now);
 		sync_run(b.s, b.now);
 		called(&b, "Catalog.NodeServiceList");
-		sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+		respond(&b, "ACL not found", NULL, 0);
 		called(&b, "Catalog.Register");
-		sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+		respond(&b, "ACL not found", NULL, 0);
 		called(&b, "Catalog.Register");
 		body(&b, &register_request_schema, &r);
 		ck_assert_str_eq(r.service->id, "a");
 		schema_clear(&register_request_schema, &r);
-		sync_answer(b.s, "Permission denied", NULL, 0, b.now);
+		respond(&b, "Permission denied", NULL, 0);
 		if (i == 1)
 			break;
 		called(&b, "Catalog.Register");
@@ -944,13 +979,13 @@ START_TEST(what_has_lost_its_token_is_ended_with_the_agents)
 	body(&b, &deregister_request_schema, &r);
 	ck_assert_str_eq(r.token, "login");
 	schema_clear(&deregister_request_schema, &r);
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	called(&b, "Catalog.Deregister");
 	body(&b, &deregister_request_schema, &r);
 	ck_assert_str_eq(r.token, "agent");
 	ck_assert_str_eq(r.service_id, "web");
 	schema_clear(&deregister_request_schema, &r);
-	sync_answer(b.s, "Permission denied", NULL, 0, b.now);
+	respond(&b, "Permission denied", NULL, 0);
 	idle(&b);
 	ck_assert_int_eq(nwarned, 1);
 	ck_assert_str_eq(warned, "service web: the servers rejected its "
@@ -958,7 +993,7 @@ START_TEST(what_has_lost_its_token_is_ended_with_the_agents)
 	    "node:write on \"node1\"");
 	full(&b, &h);
 	called(&b, "Catalog.Deregister");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	called(&b, "Catalog.Deregister");
 	answer_ok(&b);
 	ck_assert_ptr_null(agent_service_find(b.a, "web"));
@@ -984,7 +1019,7 @@ START_TEST(registered_again_while_its_end_is_refused_is_pushed)
 	called(&b, "Catalog.Deregister");
 	register_service(b.a, "{\"Name\":\"web\"}", false, 0, err,
 	    sizeof(err));
-	sync_answer(b.s, "Permission denied", NULL, 0, b.now);
+	respond(&b, "Permission denied", NULL, 0);
 	called(&b, "Catalog.Register");
 	held_clear(&h);
 	teardown(&b);
@@ -1015,13 +1050,10 @@ START_TEST(what_servers_never_take_keeps_nothing_else_from_them)
 	    "\"1h\"}}", false, 0, err, sizeof(err));
 	full(&b, &h);
 	registered_is(&b, "bad");
-	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
-	idle(&b);
-	full(&b, &h);
+	respond(&b, "Invalid service", NULL, 0);
 	registered_is(&b, "web");
 	answer_ok(&b);
-	registered_is(&b, "bad");
-	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	idle(&b);
 	/* Nor a check, though its own are refused as well. */
 	update_check(b.a, "service:bad", "passing", "", b.now);
 	update_check(b.a, "service:web", "passing", "", b.now);
@@ -1035,7 +1067,7 @@ START_TEST(what_servers_never_take_keeps_nothing_else_from_them)
 	    sizeof(err));
 	register_service(b.a, "{\"Name\":\"web\",\"Port\":1}", false, 0, err,
 	    sizeof(err));
-	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	respond(&b, "Invalid service", NULL, 0);
 	sync_changed(b.s);
 	sync_run(b.s, b.now);
 	registered_is(&b, "bad");
@@ -1059,25 +1091,28 @@ START_TEST(a_backlog_or_constant_changes_delay_no_other_service)
 {
 	struct bench	 b;
 	struct held	 h;
+	char		 id[16];
 
 	setup(&b);
 	held_node(&h, &b);
-	add_instance(&b, "ads", "ads1", 1);
-	add_instance(&b, "ads", "ads2", 1);
-	add_instance(&b, "ads", "ads3", 1);
+	for (int i = 1; i <= 2 * SYNC_SLOTS; i++) {
+		(void)snprintf(id, sizeof(id), "ads%02d", i);
+		add_instance(&b, "ads", id, 1);
+	}
 	add_instance(&b, "web", "web", 1);
 	full(&b, &h);
-	registered_is(&b, "ads1");
-	add_instance(&b, "ads", "ads1", 2);
+	registered_is(&b, "ads01");
+	add_instance(&b, "ads", "ads01", 2);
 	answer_ok(&b);
 	registered_is(&b, "web");
 	answer_ok(&b);
-	registered_is(&b, "ads2");
+	registered_is(&b, "ads02");
 
 	/* Nor do they keep the next full run from starting. */
 	sync_full(b.s, b.now);
 	b.now += 61 * SEC;
-	answer_ok(&b);
+	for (int i = 0; i < SYNC_SLOTS; i++)
+		answer_ok(&b);
 	(void)sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
 	held_clear(&h);
@@ -1093,15 +1128,15 @@ START_TEST(a_rejected_service_delays_no_other_service)
 	setup(&b);
 	held_node(&h, &b);
 	add_instance(&b, "ads", "ads", 1);
-	add_instance(&b, "web", "web", 1);
 	full(&b, &h);
 	registered_is(&b, "ads");
-	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	add_instance(&b, "web", "web", 1);
+	respond(&b, "Invalid service", NULL, 0);
 	(void)sync_run(b.s, b.now);
 	registered_is(&b, "web");
 	answer_ok(&b);
 	registered_is(&b, "ads");
-	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	respond(&b, "Invalid service", NULL, 0);
 	ck_assert_uint_ge(sync_run(b.s, b.now), b.now + 15 * SEC);
 	idle(&b);
 	held_clear(&h);
@@ -1120,7 +1155,7 @@ START_TEST(a_retry_does_not_wait_for_all_rejected_items_of_another_service)
 	for (int i = 0; i < 3; i++) {
 		full(&b, &h);
 		registered_is(&b, "web");
-		sync_answer(b.s, "no response", NULL, 0, b.now);
+		respond(&b, "no response", NULL, 0);
 	}
 	add_instance(&b, "ads", "ads1", 1);
 	add_instance(&b, "ads", "ads2", 1);
@@ -1163,8 +1198,8 @@ START_TEST(servers_without_the_list_method_are_asked_the_old_way)
 	    sizeof(err));
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "rpc error making call: rpc: can't find method "
-	    "Catalog.NodeServiceList", NULL, 0, b.now);
+	respond(&b, "rpc error making call: rpc: can't find method "
+	    "Catalog.NodeServiceList", NULL, 0);
 	called(&b, "Catalog.NodeServices");
 	memset(&old, 0, sizeof(old));
 	old.node_services = xcalloc(1, sizeof(*old.node_services));
@@ -1203,6 +1238,7 @@ START_TEST(tokens_are_the_items_own_else_the_default)
 	ck_assert_str_eq(r.token, "own");
 	schema_clear(&register_request_schema, &r);
 	answer_ok(&b);
+	called(&b, "Catalog.Register");
 	body(&b, &register_request_schema, &r);
 	ck_assert_str_eq(r.token, "def");
 	schema_clear(&register_request_schema, &r);
@@ -1292,7 +1328,7 @@ START_TEST(failure_is_retried_sooner_when_a_server_comes)
 	setup(&b);
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "No known Consul servers", NULL, 0, b.now);
+	respond(&b, "No known Consul servers", NULL, 0);
 	at = sync_run(b.s, b.now);
 	ck_assert_uint_ge(at, b.now + 15 * SEC);
 	ck_assert_uint_le(at, b.now + 30 * SEC);
@@ -1317,7 +1353,7 @@ START_TEST(a_server_that_came_during_a_run_is_tried_when_it_fails)
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
 	sync_server_up(b.s, b.now);
-	sync_answer(b.s, "No known Consul servers", NULL, 0, b.now);
+	respond(&b, "No known Consul servers", NULL, 0);
 	ck_assert_uint_le(sync_run(b.s, b.now), b.now + 3 * SEC);
 	teardown(&b);
 }
@@ -1338,8 +1374,7 @@ START_TEST(failed_push_leads_to_a_full_run)
 	sync_changed(b.s);
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "rpc error making call: No cluster leader", NULL, 0,
-	    b.now);
+	respond(&b, "rpc error making call: No cluster leader", NULL, 0);
 	at = sync_run(b.s, b.now);
 	ck_assert_uint_le(at, b.now + 30 * SEC);
 	sync_run(b.s, at);
@@ -1364,9 +1399,9 @@ START_TEST(a_name_that_another_has_is_tried_soon_some_times)
 	for (i = 0; i < 7; i++) {
 		full(&b, &h);
 		called(&b, "Catalog.Register");
-		sync_answer(b.s, "failed inserting node: Error while renaming "
+		respond(&b, "failed inserting node: Error while renaming "
 		    "Node ID: \"x\": Node name n is reserved by node y with "
-		    "name n (10.0.0.9)", NULL, 0, b.now);
+		    "name n (10.0.0.9)", NULL, 0);
 		at = sync_run(b.s, b.now);
 		if (i < 5)
 			ck_assert_uint_le(at, b.now + 3 * SEC);
@@ -1392,7 +1427,10 @@ START_TEST(leaving_pushes_nothing_more)
 	    sizeof(err));
 	full(&b, &h);
 	called(&b, "Catalog.Register");
+	register_service(b.a, "{\"Name\":\"web3\"}", false, 0, err,
+	    sizeof(err));
 	sync_stop(b.s);
+	answer_ok(&b);
 	answer_ok(&b);
 	idle(&b);
 	ck_assert_uint_eq(sync_run(b.s, b.now + 1000 * SEC), AGENT_NEVER);
@@ -1470,7 +1508,7 @@ START_TEST(write_is_answered_when_it_is_told_or_cannot_be)
 	sync_full(b.s, b.now);
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "No known Consul servers", NULL, 0, b.now);
+	respond(&b, "No known Consul servers", NULL, 0);
 	sync_changed(b.s);
 	ck_assert(!sync_busy(b.s));
 	agent_service_synced(b.a, agent_service_find(b.a, "api"), false);
@@ -1478,7 +1516,7 @@ START_TEST(write_is_answered_when_it_is_told_or_cannot_be)
 	ck_assert(sync_busy(b.s));
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
-	sync_answer(b.s, "No known Consul servers", NULL, 0, b.now);
+	respond(&b, "No known Consul servers", NULL, 0);
 	ck_assert(!sync_busy(b.s));
 
 	/* One that is told of nothing does not wait longer than is good. */
@@ -1520,7 +1558,7 @@ START_TEST(changes_are_pushed_although_the_response_is_garbage)
 
 	setup(&b);
 	sync_run(b.s, b.now);
-	sync_answer(b.s, NULL, (const uint8_t *)"\xc1", 1, b.now);
+	respond(&b, NULL, (const uint8_t *)"\xc1", 1);
 	ck_assert_ptr_nonnull(strstr(warned, "cannot read"));
 	called(&b, "Catalog.Register");
 	answer_ok(&b);
@@ -1546,20 +1584,20 @@ START_TEST(failing_instance_is_withdrawn_if_servers_deny_the_report)
 	/* A check that is only initially critical is not reported. */
 	full(&b, &h);
 	called(&b, "Catalog.Register");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	idle(&b);
 	agent_check_find(b.a, "service:web")->found = true;
 	full(&b, &h);
 	registered_is(&b, "web");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	registered_is(&b, "web");
-	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	respond(&b, "ACL not found", NULL, 0);
 	called(&b, "Catalog.Register");
 	body(&b, &register_request_schema, &r);
 	ck_assert_str_eq(r.token, "agent");
 	ck_assert_ptr_null(r.service);
 	schema_clear(&register_request_schema, &r);
-	sync_answer(b.s, "Permission denied", NULL, 0, b.now);
+	respond(&b, "Permission denied", NULL, 0);
 	called(&b, "Catalog.Deregister");
 	body(&b, &deregister_request_schema, &d);
 	ck_assert_str_eq(d.token, "agent");
@@ -1610,11 +1648,11 @@ START_TEST(stray_rows_are_not_held_in_decoded_form)
 	mp_map(&w, 1);
 	mp_str(&w, "NodeServices");
 	put_tagged_rows(&w, "Services", "ID", "Tags");
-	sync_answer(b.s, NULL, w.p, w.len, b.now);
+	respond(&b, NULL, w.p, w.len);
 	called(&b, "Health.NodeChecks");
 	wb_reset(&w);
 	put_tagged_rows(&w, "HealthChecks", "CheckID", "ServiceTags");
-	sync_answer(b.s, NULL, w.p, w.len, b.now);
+	respond(&b, NULL, w.p, w.len);
 	ck_assert_ptr_nonnull(agent_service_any(b.a, "ads999"));
 	ck_assert_ptr_nonnull(agent_check_any(b.a, "ads999"));
 	ck_assert_int_eq(getrusage(RUSAGE_SELF, &after), 0);

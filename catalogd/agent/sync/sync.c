@@ -36,17 +36,15 @@ sync_new(struct agent *a, const struct sync_ops *ops, uint64_t seed)
 }
 
 void
-sync_sent_clear(struct sync *s)
+sync_write_clear(struct write *w)
 {
-	size_t	 i;
-
-	for (i = 0; i < s->nsent; i++)
-		free(s->sent[i].id);
-	free(s->sent);
-	s->sent = NULL;
-	s->nsent = 0;
-	free(s->id);
-	s->id = NULL;
+	for (size_t i = 0; i < w->nsent; i++)
+		free(w->sent[i].id);
+	free(w->sent);
+	free(w->id);
+	free(w->service_id);
+	free(w->owner);
+	memset(w, 0, sizeof(*w));
 }
 
 void
@@ -54,14 +52,14 @@ sync_free(struct sync *s)
 {
 	if (s == NULL)
 		return;
-	sync_sent_clear(s);
+	for (size_t i = 0; i < SYNC_SLOTS; i++)
+		sync_write_clear(&s->writes[i]);
 	value_clear(K_BYTES, NULL, &s->services);
-	free(s->owner);
 	free(s);
 }
 
 void
-sync_say(struct sync *s, bool warning, const char *fmt, ...)
+sync_say(struct sync *s, const char *owner, bool warning, const char *fmt, ...)
 {
 	char	 line[LOG_LINE_MAX];
 	va_list	 ap;
@@ -70,8 +68,14 @@ sync_say(struct sync *s, bool warning, const char *fmt, ...)
 	/* A long name may cut the line; that is all it does. */
 	(void)vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	s->ops.log(warning, s->phase == PUSH ? s->owner : NULL, line,
-	    s->ops.arg);
+	s->ops.log(warning, owner, line, s->ops.arg);
+}
+
+void
+sync_say_failure(struct sync *s, const char *owner, const char *error)
+{
+	sync_say(s, owner, true, "anti-entropy: failed to sync %s: %s",
+	    s->full ? "remote state" : "changes", error);
 }
 
 /* ---- when ---- */
@@ -148,7 +152,6 @@ void
 sync_done(struct sync *s, uint64_t now)
 {
 	s->phase = IDLE;
-	sync_sent_clear(s);
 	value_clear(K_BYTES, NULL, &s->services);
 	if (s->full && !s->repairing)
 		s->full_at = now + INTERVAL_MS + sync_stagger(s, INTERVAL_MS);
@@ -160,7 +163,7 @@ sync_done(struct sync *s, uint64_t now)
 }
 
 void
-sync_failed(struct sync *s, const char *error, uint64_t now)
+sync_failed(struct sync *s, uint64_t now)
 {
 	uint64_t	 at = now + RETRY_MS + sync_stagger(s, RETRY_MS);
 	const bool	 repair_unread = s->repairing && s->phase != PUSH;
@@ -168,12 +171,10 @@ sync_failed(struct sync *s, const char *error, uint64_t now)
 	if (s->up_at < at)
 		at = s->up_at;
 	s->up_at = AGENT_NEVER;
-	sync_say(s, true, "anti-entropy: failed to sync %s: %s",
-	    s->full ? "remote state" : "changes", error);
+	s->failure = FAILURE_NONE;
 	/* A repair is optional, so its failure must not delay later changes. */
 	s->failed |= s->phase != PUSH && !repair_unread;
 	s->phase = IDLE;
-	sync_sent_clear(s);
 	value_clear(K_BYTES, NULL, &s->services);
 	if (s->again)
 		s->full_at = now;
@@ -205,7 +206,7 @@ ask(struct sync *s, enum phase phase)
 	if (phase == READ_SERVICES)
 		method = s->old_method ? "Catalog.NodeServices" :
 		    "Catalog.NodeServiceList";
-	s->ops.call(method, &node_request_schema, &r, s->ops.arg);
+	s->ops.call(0, method, &node_request_schema, &r, s->ops.arg);
 }
 
 /* Moves from the start of a map to a field's value.  False: it has none. */
@@ -345,13 +346,15 @@ heard(const char *error)
 }
 
 void
-sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
-    uint64_t now)
+sync_answer(struct sync *s, size_t slot, const char *error, const uint8_t *p,
+    size_t len, uint64_t now)
 {
 	struct query_meta	 meta;
 	const char		*why = NULL;
 
-	s->heard = heard(error);
+	/* A late success does not mean that an outage is over. */
+	if (s->failure != FAILURE_OUTAGE)
+		s->heard = heard(error);
 	/* This verifies the structure of a response without decoding rows. */
 	if (error == NULL && s->phase != PUSH) {
 		if (schema_decode_all(&query_meta_schema, p, len, &meta,
@@ -363,7 +366,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 	case IDLE:
 		return;
 	case PUSH:
-		sync_told(s, error, now);
+		sync_told(&s->writes[slot], error, now);
 		return;
 	case READ_SERVICES:
 		if (!s->old_method && err_is_unknown_method(error)) {
@@ -390,8 +393,10 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 	if (error != NULL && (why != NULL || err_is_denial(error) ||
 	    err_is_response_too_large(error)))
 		sync_unread(s, error, now);
-	else if (error != NULL)
-		sync_failed(s, error, now);
+	else if (error != NULL) {
+		sync_say_failure(s, NULL, error);
+		sync_failed(s, now);
+	}
 }
 
 static uint64_t
@@ -408,6 +413,8 @@ begin_full(struct sync *s, bool repairing)
 uint64_t
 sync_run(struct sync *s, uint64_t now)
 {
+	if (s->phase == PUSH && s->changed)
+		sync_next(s, now);
 	if (s->stopped || s->phase != IDLE || s->members == 0)
 		return AGENT_NEVER;
 	/*

@@ -3,21 +3,25 @@
  *
  * A full run reads what the servers have (Catalog.NodeServiceList, then
  * Health.NodeChecks), compares, then pushes; a partial run only pushes what
- * changed here.  One call is under way at a time.
+ * changed here.  Writes that concern different IDs are under way at the same
+ * time, as sync_order.c decides.
  *
- * Pure: one call leaves through ops->call and its answer comes to
- * sync_answer(); time is an argument in milliseconds.
+ * Pure: a call leaves through ops->call, and its response comes later to
+ * sync_answer(), in any order.  Time is an argument in milliseconds.
  */
 #ifndef CATALOGD_AGENT_SYNC_SYNC_H
 #define CATALOGD_AGENT_SYNC_SYNC_H
 
 #include "catalogd/agent/agent.h"
 
+#define SYNC_SLOTS	32	/* the most calls that are under way */
+
 struct sync;
 
 struct sync_ops {
-	void	(*call)(const char *method, struct schema *, const void *body,
-		    void *arg);
+	/* The slot identifies the call until it has its response. */
+	void	(*call)(size_t slot, const char *method, struct schema *,
+		    const void *body, void *arg);
 	/* As in struct agent_ops. */
 	void	(*log)(bool warning, const char *owner, const char *text,
 		    void *arg);
@@ -29,8 +33,8 @@ void sync_free(struct sync *);
 /* Starts what is due.  When to call again, AGENT_NEVER: after an answer. */
 uint64_t sync_run(struct sync *, uint64_t now);
 /* error NULL: it went well, and this is the answer's body. */
-void sync_answer(struct sync *, const char *error, const uint8_t *, size_t,
-    uint64_t now);
+void sync_answer(struct sync *, size_t slot, const char *error,
+    const uint8_t *, size_t, uint64_t now);
 
 /* Something here changed. */
 void sync_changed(struct sync *);

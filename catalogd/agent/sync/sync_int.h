@@ -1,6 +1,7 @@
 /*
  * What the files of anti-entropy share: a run reads what the servers have,
- * compares (sync_compare.c) and pushes (sync_push.c).
+ * compares (sync_compare.c), and pushes (sync_push.c) in the order of
+ * sync_order.c.
  */
 #ifndef CATALOGD_AGENT_SYNC_SYNC_INT_H
 #define CATALOGD_AGENT_SYNC_SYNC_INT_H
@@ -17,6 +18,31 @@ enum push {
 	PUSH_NODE, PUSH_SERVICE, PUSH_CHECK,
 	PUSH_FAILURE,	/* a critical check, with the agent's token */
 	PUSH_WITHDRAWAL	/* the deregistration of that check's instance */
+};
+
+/* A failed write ends its run.  The worse of several failures counts. */
+enum failure { FAILURE_NONE, FAILURE_OF_ITEM, FAILURE_OUTAGE };
+
+struct sent_check {
+	char		*id;
+	uint64_t	 gen;
+};
+
+/* A write that is under way.  Its retries with other tokens keep the slot. */
+struct write {
+	struct sync	*sync;		/* NULL: the slot is free */
+	enum push	 push;
+	bool		 deregister;
+	bool		 retried;	/* with another token, after a denial */
+	bool		 switched;	/* to or from the spare token */
+	char		*owner;		/* NULL for the node itself */
+	char		*id;
+	char		*service_id;	/* empty unless it concerns a service */
+	uint64_t	 gen;
+	size_t		 bytes;		/* of a registration */
+	/* The checks that it registers, or removes with their service. */
+	struct sent_check *sent;
+	size_t		 nsent;
 };
 
 struct sync {
@@ -45,28 +71,24 @@ struct sync {
 					   then, should the run fail */
 	struct bytes	 services;	/* the response, during READ_CHECKS */
 
-	/* the write under way */
-	enum push	 push;
-	bool		 deregister;
-	bool		 retried;	/* with another token, after a denial */
-	bool		 switched;	/* to or from the spare token, after one */
-	char		*owner;		/* NULL for the node itself */
-	char		*id;
-	uint64_t	 gen;
-	struct sent { char *id; uint64_t gen; } *sent;	/* checks in it */
-	size_t		 nsent;
+	struct write	 writes[SYNC_SLOTS];
+	size_t		 nwrites;
+	enum failure	 failure;	/* The run only awaits its writes. */
 };
 
 /* ---- sync.c ---- */
 
-void sync_say(struct sync *, bool warning, const char *, ...)
-    __attribute__((format(printf, 3, 4)));
+/* The owner is as in struct agent_ops. */
+void sync_say(struct sync *, const char *owner, bool warning, const char *, ...)
+    __attribute__((format(printf, 4, 5)));
+void sync_say_failure(struct sync *, const char *owner, const char *error);
 /* Up to ms, more in a large cluster, so that servers are not stormed. */
 uint64_t sync_stagger(struct sync *, uint64_t ms);
 /* The end of a run. */
 void sync_done(struct sync *, uint64_t now);
-void sync_failed(struct sync *, const char *error, uint64_t now);
-void sync_sent_clear(struct sync *);
+void sync_failed(struct sync *, uint64_t now);
+/* Frees what a write holds, and thereby its slot. */
+void sync_write_clear(struct write *);
 
 /* ---- sync_compare.c ---- */
 
@@ -78,12 +100,25 @@ void sync_sent_clear(struct sync *);
 void sync_compare(struct agent *, struct node_service_list *,
     struct health_check_vec *, uint64_t max_gen);
 
+/* ---- sync_order.c ---- */
+
+/* These return borrowed strings.  The ID is empty for a check of the node. */
+const char *sync_owner_of(const struct unsynced *);
+const char *sync_service_of(const struct unsynced *);
+/* Returns the item whose write can start now, or NULL. */
+struct unsynced *sync_choose(struct sync *);
+/* Returns true if the item must wait for a write other than own. */
+bool sync_conflicts(const struct sync *, const struct unsynced *,
+    const struct write *own);
+/* Returns true if an item that has not failed is left after a run. */
+bool sync_has_untried(struct sync *);
+
 /* ---- sync_push.c ---- */
 
-/* Pushes the next item; the run ends when there is none. */
+/* Starts the writes that can start.  The run ends when none is under way. */
 void sync_next(struct sync *, uint64_t now);
-/* What the servers said to the last one. */
-void sync_told(struct sync *, const char *error, uint64_t now);
+/* Handles the response to a write. */
+void sync_told(struct write *, const char *error, uint64_t now);
 /* The read of this node's rows was denied, or its response is unusable. */
 void sync_unread(struct sync *, const char *error, uint64_t now);
 

@@ -1,8 +1,7 @@
 /*
- * What changed here goes to the servers, one item at a time, and what they say
- * to it.  See sync_int.h.
+ * The writes of anti-entropy, and the handling of their responses.  See
+ * sync_int.h.
  */
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,24 +61,38 @@ row_done(struct health_check *row)
 }
 
 static void
-remember_check(struct sync *s, const struct local_check *c)
+remember_check(struct write *w, const struct local_check *c)
 {
-	s->sent = xreallocarray(s->sent, s->nsent + 1, sizeof(*s->sent));
-	s->sent[s->nsent].id = xstrdup(c->chk.check_id);
-	s->sent[s->nsent++].gen = c->gen;
+	w->sent = xreallocarray(w->sent, w->nsent + 1, sizeof(*w->sent));
+	w->sent[w->nsent].id = xstrdup(c->chk.check_id);
+	w->sent[w->nsent++].gen = c->gen;
+}
+
+/* Prepares a slot for the first call of a write, or for a retry. */
+static void
+push_begin(struct write *w, enum push what, const char *id, uint64_t gen,
+    bool deregister)
+{
+	char	*copy = xstrdup(id);
+
+	while (w->nsent > 0)
+		free(w->sent[--w->nsent].id);
+	free(w->id);
+	w->id = copy;
+	w->push = what;
+	w->gen = gen;
+	w->deregister = deregister;
+	w->retried = w->switched = false;
 }
 
 static void
-push_begin(struct sync *s, enum push what, const char *id, uint64_t gen,
-    bool deregister)
+send_call(struct write *w, const char *method, struct schema *schema,
+    const void *request)
 {
-	sync_sent_clear(s);
-	s->phase = PUSH;
-	s->push = what;
-	s->id = xstrdup(id);
-	s->gen = gen;
-	s->deregister = deregister;
-	s->retried = s->switched = false;
+	struct sync	*s = w->sync;
+
+	s->ops.call((size_t)(w - s->writes), method, schema, request,
+	    s->ops.arg);
 }
 
 /* Maintenance without a token uses that of its service. */
@@ -104,21 +117,21 @@ token_in_use(const struct spare_token *spare, char *usual)
  * affect another local item.  The agent's token must not be used for that.
  */
 static bool
-affects_namesake(const struct sync *s)
+affects_namesake(const struct write *w)
 {
-	struct agent		*a = s->agent;
+	struct agent		*a = w->sync->agent;
 	struct local_check	*c = NULL;
 
-	if (s->push == PUSH_NODE)
+	if (w->push == PUSH_NODE)
 		return false;
-	if (s->push != PUSH_SERVICE)
-		return agent_check_has_namesake(a, s->id) || (!s->deregister &&
-		    (c = agent_check_any(a, s->id)) != NULL &&
+	if (w->push != PUSH_SERVICE)
+		return agent_check_has_namesake(a, w->id) || (!w->deregister &&
+		    (c = agent_check_any(a, w->id)) != NULL &&
 		    agent_service_has_namesake(a, str_or(c->chk.service_id, "")));
-	while ((c = agent_check_of(a, s->id, c)) != NULL)
+	while ((c = agent_check_of(a, w->id, c)) != NULL)
 		if (!c->deleted && agent_check_has_namesake(a, c->chk.check_id))
 			return true;
-	return agent_service_has_namesake(a, s->id);
+	return agent_service_has_namesake(a, w->id);
 }
 
 /*
@@ -126,47 +139,51 @@ affects_namesake(const struct sync *s)
  * the agent's token beside the item's own, the leader replaces that row.
  */
 static void
-send_register(struct sync *s, struct register_request *r)
+send_register(struct write *w, struct register_request *r)
 {
-	char	*token = agent_token(s->agent, TOKEN_AGENT);
+	char	*token = agent_token(w->sync->agent, TOKEN_AGENT);
 
 	if (r->service != NULL || r->check != NULL)
-		r->cause.node_token = str_empty(token) || affects_namesake(s) ?
+		r->cause.node_token = str_empty(token) || affects_namesake(w) ?
 		    NULL : token;
-	s->ops.call("Catalog.Register", &register_request_schema, r,
-	    s->ops.arg);
+	w->bytes = schema_size_lean(&register_request_schema, r);
+	send_call(w, "Catalog.Register", &register_request_schema, r);
 }
 
 static void
-push_node(struct sync *s)
+push_node(struct write *w)
 {
 	struct register_request	 r;
 
-	push_begin(s, PUSH_NODE, "", s->agent->node_gen, false);
-	request_node(s, &r);
+	push_begin(w, PUSH_NODE, "", w->sync->agent->node_gen, false);
+	request_node(w->sync, &r);
 	r.skip_node_update = false;
-	r.token = agent_token(s->agent, TOKEN_AGENT);
-	send_register(s, &r);
+	r.token = agent_token(w->sync->agent, TOKEN_AGENT);
+	send_register(w, &r);
 }
 
 static void
-push_deregister(struct sync *s, enum push what, const char *id, char *token,
+push_deregister(struct write *w, enum push what, const char *id, char *token,
     uint64_t gen, char *by)
 {
+	struct agent			*a = w->sync->agent;
 	struct deregister_request	 r;
+	struct local_check		*c = NULL;
 
-	push_begin(s, what, id, gen, true);
+	push_begin(w, what, id, gen, true);
+	while (what == PUSH_SERVICE &&
+	    (c = agent_check_of(a, w->id, c)) != NULL)
+		remember_check(w, c);
 	memset(&r, 0, sizeof(r));
-	r.datacenter = s->agent->conf.datacenter;
-	r.node = s->agent->conf.node_name;
+	r.datacenter = a->conf.datacenter;
+	r.node = a->conf.node_name;
 	if (what == PUSH_SERVICE)
-		r.service_id = s->id;
+		r.service_id = w->id;
 	else
-		r.check_id = s->id;
+		r.check_id = w->id;
 	r.token = token;
 	r.cause.by = by;
-	s->ops.call("Catalog.Deregister", &deregister_request_schema, &r,
-	    s->ops.arg);
+	send_call(w, "Catalog.Deregister", &deregister_request_schema, &r);
 }
 
 static size_t
@@ -185,17 +202,17 @@ check_bytes(const struct health_check *chk)
  * do not fit follow one by one.
  */
 static void
-push_service(struct sync *s, struct local_service *l)
+push_service(struct write *w, struct local_service *l)
 {
-	struct agent		*a = s->agent;
+	struct agent		*a = w->sync->agent;
 	struct register_request	 r;
 	struct health_check_vec	 v;
 	struct health_check	*slot;
 	struct local_check	*c;
 	size_t			 bytes = 0, values = 0;
 
-	push_begin(s, PUSH_SERVICE, l->svc.id, l->gen, false);
-	request_node(s, &r);
+	push_begin(w, PUSH_SERVICE, l->svc.id, l->gen, false);
+	request_node(w->sync, &r);
 	r.service = &l->svc;
 	r.token = token_in_use(&l->spare, agent_token_of(a, l->token));
 	r.cause.by = l->by;
@@ -211,162 +228,145 @@ push_service(struct sync *s, struct local_service *l)
 		if (bytes > BATCH_BYTES || values > BATCH_VALUES)
 			break;
 		slot = VEC_ADD(&v);
-		*slot = row_of(s, c);
-		remember_check(s, c);
+		*slot = row_of(w->sync, c);
+		remember_check(w, c);
 	}
 	if (v.n == 1)
 		r.check = &v.item[0];
 	else
 		r.checks = v;
-	send_register(s, &r);
+	send_register(w, &r);
 	for (size_t i = 0; i < v.n; i++)
 		row_done(&v.item[i]);
 	free(v.item);
 }
 
 static void
-push_check(struct sync *s, struct local_check *c, char *token)
+push_check(struct write *w, struct local_check *c, char *token)
 {
 	struct register_request	 r;
 	struct local_service	*l = NULL;
-	struct health_check	 row = row_of(s, c);
+	struct health_check	 row = row_of(w->sync, c);
 
-	push_begin(s, PUSH_CHECK, c->chk.check_id, c->gen, false);
-	request_node(s, &r);
+	push_begin(w, PUSH_CHECK, c->chk.check_id, c->gen, false);
+	request_node(w->sync, &r);
 	r.check = &row;
 	r.token = token;
 	r.cause.by = c->by;
 	if (!str_empty(c->chk.service_id) &&
-	    (l = agent_service_find(s->agent, c->chk.service_id)) != NULL)
+	    (l = agent_service_find(w->sync->agent, c->chk.service_id)) != NULL)
 		r.service = &l->svc;
-	remember_check(s, c);
-	send_register(s, &r);
+	remember_check(w, c);
+	send_register(w, &r);
 	row_done(&row);
 }
 
-/* A check is sent with its service, which may be what the servers reject. */
-static unsigned
-failures_of(struct agent *a, const struct unsynced *u)
-{
-	const struct local_service	*l;
-
-	if (u->service != NULL)
-		return u->service->failures;
-	l = agent_service_find(a, u->check->chk.service_id);
-	return l != NULL && l->failures > u->check->failures ? l->failures :
-	    u->check->failures;
-}
-
-static const char *
-owner_of(const struct unsynced *u)
-{
-	return u->service != NULL ? u->service->owner : u->check->owner;
-}
-
-/*
- * Returns the item to push next, or NULL.  Owners take turns, each with the item
- * that has failed least often.  With fresh_first, an item that has not failed
- * goes before all that have.
- */
-static struct unsynced *
-next_item(struct agent *a, bool fresh_first, unsigned *least)
-{
-	struct unsynced		*next = NULL;
-	struct local_service	*l;
-	struct fair_item	*i;
-	unsigned		 n;
-
-	*least = UINT_MAX;
-	for (i = fair_queue_first(a->unsynced); i != NULL && *least > 0;
-	    i = fair_queue_next(i))
-		if ((n = failures_of(a, i->arg)) < *least &&
-		    (next == NULL || (fresh_first && n == 0) ||
-		    strcmp(owner_of(i->arg), owner_of(next)) == 0)) {
-			next = i->arg;
-			*least = n;
-		}
-	if (next == NULL || next->check == NULL)
-		return next;
-	/* A service goes before its checks, and can take them along. */
-	l = agent_service_any(a, next->check->chk.service_id);
-	return l != NULL && !l->in_sync && l->failures <= *least ? &l->out :
-	    next;
-}
-
 static void
-push_item(struct sync *s, const struct unsynced *u)
+push_item(struct write *w, const struct unsynced *u)
 {
-	struct agent		*a = s->agent;
+	struct agent		*a = w->sync->agent;
 	struct local_service	*l = u->service;
 	struct local_check	*c = u->check;
 	char			*token = c != NULL ?
 	    token_in_use(spare_of_check(a, c), agent_check_token(a, c)) :
 	    token_in_use(&l->spare, agent_token_of(a, l->token));
 
+	str_set(&w->owner, sync_owner_of(u));
+	free(w->service_id);
+	w->service_id = xstrdup(sync_service_of(u));
 	if (c != NULL && c->deleted)
-		push_deregister(s, PUSH_CHECK, c->chk.check_id, token, c->gen,
+		push_deregister(w, PUSH_CHECK, c->chk.check_id, token, c->gen,
 		    c->by);
 	else if (c != NULL)
-		push_check(s, c, token);
+		push_check(w, c, token);
 	else if (l->deleted)
-		push_deregister(s, PUSH_SERVICE, l->svc.id, token, l->gen, l->by);
+		push_deregister(w, PUSH_SERVICE, l->svc.id, token, l->gen,
+		    l->by);
 	else
-		push_service(s, l);
+		push_service(w, l);
 }
 
-/* Ends the run when there is nothing. */
+static struct write *
+take_slot(struct sync *s)
+{
+	struct write	*w = s->writes;
+
+	while (w->sync != NULL)
+		w++;
+	w->sync = s;
+	s->nwrites++;
+	s->phase = PUSH;
+	return w;
+}
+
+/* Nothing else is under way while the node itself is written. */
+static void
+start_writes(struct sync *s)
+{
+	struct unsynced	*u;
+
+	if (!s->agent->node_in_sync && s->nwrites == 0)
+		push_node(take_slot(s));
+	while (s->agent->node_in_sync && (u = sync_choose(s)) != NULL) {
+		fair_queue_end_turn(&u->item);
+		push_item(take_slot(s), u);
+	}
+}
+
 void
 sync_next(struct sync *s, uint64_t now)
 {
-	struct unsynced	*u;
-	unsigned	 failures;
+	const bool	overdue = now > s->began_ms + RUN_MAX_MS;
 
-	str_set(&s->owner, NULL);
-	if (!s->stopped && !s->agent->node_in_sync) {
-		push_node(s);
+	if (!s->stopped && !overdue && s->failure == FAILURE_NONE)
+		start_writes(s);
+	if (s->nwrites > 0)
 		return;
-	}
-	/* Full runs keep to the turns, so new items cannot starve a retry. */
-	if (s->stopped ||
-	    (u = next_item(s->agent, !s->full, &failures)) == NULL) {
+	if (s->failure == FAILURE_NONE) {
 		sync_done(s, now);
+		s->changed |= overdue;
 		return;
 	}
-	if (now > s->began_ms + RUN_MAX_MS) {
-		sync_done(s, now);
-		s->changed = true;
-		return;
-	}
-	str_set(&s->owner, owner_of(u));
-	fair_queue_end_turn(&u->item);
-	push_item(s, u);
+	/* Items that were not tried yet start another run. */
+	s->changed |= s->failure == FAILURE_OF_ITEM && sync_has_untried(s);
+	sync_failed(s, now);
+}
+
+static void
+end_write(struct write *w, uint64_t now)
+{
+	struct sync	*s = w->sync;
+
+	sync_write_clear(w);
+	s->nwrites--;
+	sync_next(s, now);
 }
 
 /* ---- what became of it ---- */
 
 /* What was pushed; NULL: it changed in the meantime. */
 static struct local_service *
-pushed_service(struct sync *s)
+pushed_service(struct write *w)
 {
 	struct local_service	*l, key;
 
 	memset(&key, 0, sizeof(key));
-	key.svc.id = s->id;
-	l = s->push != PUSH_SERVICE ? NULL :
-	    RB_FIND(local_services, &s->agent->services, &key);
-	return l != NULL && l->gen == s->gen ? l : NULL;
+	key.svc.id = w->id;
+	l = w->push != PUSH_SERVICE ? NULL :
+	    RB_FIND(local_services, &w->sync->agent->services, &key);
+	return l != NULL && l->gen == w->gen ? l : NULL;
 }
 
 static struct local_check *
-pushed_check(struct sync *s)
+pushed_check(struct write *w)
 {
 	struct local_check	*c, key;
 
 	memset(&key, 0, sizeof(key));
-	key.chk.check_id = s->id;
-	c = s->push == PUSH_NODE || s->push == PUSH_SERVICE ? NULL :
-	    RB_FIND(local_checks, &s->agent->checks, &key);
-	return c != NULL && c->gen == s->gen ? c : NULL;
+	key.chk.check_id = w->id;
+	c = w->push == PUSH_NODE || w->push == PUSH_SERVICE ? NULL :
+	    RB_FIND(local_checks, &w->sync->agent->checks, &key);
+	return c != NULL && c->gen == w->gen ? c : NULL;
 }
 
 /* Checks of a service that is gone went with it. */
@@ -378,36 +378,36 @@ forget_checks_of(struct sync *s, const char *service_id)
 	for (c = agent_check_of(s->agent, service_id, NULL); c != NULL;
 	    c = next) {
 		next = agent_check_of(s->agent, service_id, c);
-		if (c->deleted)
+		if (c->deleted && !c->moved)
 			agent_check_forget(s->agent, c);
 	}
 }
 
 static void
-deregistered(struct sync *s)
+deregistered(struct write *w)
 {
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
+	struct local_service	*l = pushed_service(w);
+	struct local_check	*c = pushed_check(w);
 
-	sync_say(s, false, "%s %s: deregistered", s->push == PUSH_SERVICE ?
-	    "service" : "check", s->id);
-	if (s->push == PUSH_SERVICE)
-		forget_checks_of(s, s->id);
+	sync_say(w->sync, w->owner, false, "%s %s: deregistered",
+	    w->push == PUSH_SERVICE ? "service" : "check", w->id);
+	if (w->push == PUSH_SERVICE)
+		forget_checks_of(w->sync, w->id);
 	if (l != NULL)
-		agent_service_forget(s->agent, l);
+		agent_service_forget(w->sync->agent, l);
 	if (c != NULL)
-		agent_check_forget(s->agent, c);
+		agent_check_forget(w->sync->agent, c);
 }
 
 /* What the servers said instead of taking it. */
 static void
-keep_why(struct sync *s, const char *why, uint64_t now)
+keep_why(struct write *w, const char *why, uint64_t now)
 {
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
+	struct local_service	*l = pushed_service(w);
+	struct local_check	*c = pushed_check(w);
 
-	if (s->push == PUSH_NODE)
-		agent_untold_set(&s->agent->node_untold, why, now);
+	if (w->push == PUSH_NODE)
+		agent_untold_set(&w->sync->agent->node_untold, why, now);
 	if (l != NULL)
 		agent_untold_set(&l->untold, why, now);
 	if (c != NULL)
@@ -416,26 +416,26 @@ keep_why(struct sync *s, const char *why, uint64_t now)
 
 /* What was sent is in sync, unless it changed in the meantime. */
 static void
-registered(struct sync *s, bool refused)
+registered(struct write *w, bool refused)
 {
-	struct agent		*a = s->agent;
+	struct agent		*a = w->sync->agent;
 	struct local_service	*l;
 	struct local_check	*c;
 	size_t			 i;
 
-	if (s->push == PUSH_NODE) {
+	if (w->push == PUSH_NODE) {
 		if (!refused) {
-			sync_say(s, false, "node %s: synced",
+			sync_say(w->sync, w->owner, false, "node %s: synced",
 			    a->conf.node_name);
 			a->node_refused = 0;
 			agent_untold_set(&a->node_untold, NULL, 0);
 		}
-		a->node_in_sync = a->node_gen == s->gen;
+		a->node_in_sync = a->node_gen == w->gen;
 		return;
 	}
 	/* A registration carries the node along. */
-	if (s->push == PUSH_SERVICE) {
-		if ((l = pushed_service(s)) != NULL) {
+	if (w->push == PUSH_SERVICE) {
+		if ((l = pushed_service(w)) != NULL) {
 			agent_service_synced(a, l, true);
 			l->failures = 0;
 			str_set(&l->by, NULL);
@@ -446,15 +446,17 @@ registered(struct sync *s, bool refused)
 			}
 		}
 		if (!refused)
-			sync_say(s, false, "service %s: synced", s->id);
+			sync_say(w->sync, w->owner, false, "service %s: synced",
+			    w->id);
 	} else if (!refused)
-		sync_say(s, false, "check %s: synced", s->id);
-	for (i = 0; i < s->nsent; i++) {
-		c = agent_check_find(a, s->sent[i].id);
-		if (c == NULL || c->gen != s->sent[i].gen)
+		sync_say(w->sync, w->owner, false, "check %s: synced", w->id);
+	for (i = 0; i < w->nsent; i++) {
+		c = agent_check_find(a, w->sent[i].id);
+		if (c == NULL || c->gen != w->sent[i].gen)
 			continue;
 		/* It is sent again separately: see report_failure(). */
-		if (refused && s->push == PUSH_SERVICE && agent_check_failing(c))
+		if (refused && w->push == PUSH_SERVICE &&
+		    agent_check_failing(c))
 			continue;
 		agent_check_synced(a, c, true);
 		c->failures = 0;
@@ -463,6 +465,7 @@ registered(struct sync *s, bool refused)
 		if (!refused) {
 			agent_untold_set(&c->untold, NULL, 0);
 			admission_check_accepted(a, c);
+			c->moved = false;
 		}
 		c->defer_at = AGENT_NEVER;
 		agent_check_schedule(a, c);
@@ -474,45 +477,44 @@ registered(struct sync *s, bool refused)
  * after a while.  Who may write the node may end whatever is on it.
  */
 static bool
-end_as_agent(struct sync *s)
+end_as_agent(struct write *w)
 {
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
-	char			*token = agent_token(s->agent, TOKEN_AGENT);
+	struct local_service	*l = pushed_service(w);
+	struct local_check	*c = pushed_check(w);
+	char			*token = agent_token(w->sync->agent,
+				    TOKEN_AGENT);
 	const char		*own;
-	char			*id;
 
-	if (!s->deregister || s->retried || (l == NULL && c == NULL))
+	if (!w->deregister || w->retried || (l == NULL && c == NULL))
 		return false;
-	own = l != NULL ? agent_token_of(s->agent, l->token) :
-	    agent_check_token(s->agent, c);
+	own = l != NULL ? agent_token_of(w->sync->agent, l->token) :
+	    agent_check_token(w->sync->agent, c);
 	if (strcmp(own, token) == 0)
 		return false;
-	id = xstrdup(s->id);
-	push_deregister(s, s->push, id, token, s->gen, l != NULL ? l->by :
+	push_deregister(w, w->push, w->id, token, w->gen, l != NULL ? l->by :
 	    c->by);
-	s->retried = true;
-	free(id);
+	w->retried = true;
 	return true;
 }
 
 /* A node check from a file also works if only the default token may write it. */
 static bool
-retry_as_default(struct sync *s)
+retry_as_default(struct write *w)
 {
-	struct local_check	*c = pushed_check(s);
-	char			*token = agent_token(s->agent, TOKEN_DEFAULT);
+	struct local_check	*c = pushed_check(w);
+	char			*token = agent_token(w->sync->agent,
+				    TOKEN_DEFAULT);
 
-	if (s->retried || c == NULL || c->source != AGENT_FILE ||
+	if (w->retried || c == NULL || c->source != AGENT_FILE ||
 	    !str_empty(c->token) ||
-	    strcmp(token, agent_check_token(s->agent, c)) == 0)
+	    strcmp(token, agent_check_token(w->sync->agent, c)) == 0)
 		return false;
 	if (c->deleted)
-		push_deregister(s, PUSH_CHECK, c->chk.check_id, token, c->gen,
+		push_deregister(w, PUSH_CHECK, c->chk.check_id, token, c->gen,
 		    c->by);
 	else
-		push_check(s, c, token);
-	s->retried = true;
+		push_check(w, c, token);
+	w->retried = true;
 	return true;
 }
 
@@ -521,38 +523,46 @@ retry_as_default(struct sync *s)
  * denied, the spare one is tried last, because the log reports its error.
  */
 static bool
-switch_token(struct sync *s)
+switch_token(struct write *w, uint64_t now)
 {
 	struct local_service	*l = NULL;
 	struct local_check	*c = NULL;
 	struct spare_token	*spare;
+	struct unsynced		*u;
 
-	if (s->push == PUSH_SERVICE)
-		l = agent_service_any(s->agent, s->id);
-	else if (s->push == PUSH_CHECK)
-		c = agent_check_any(s->agent, s->id);
-	if (s->retried || (l == NULL && c == NULL))
+	if (w->push == PUSH_SERVICE)
+		l = agent_service_any(w->sync->agent, w->id);
+	else if (w->push == PUSH_CHECK)
+		c = agent_check_any(w->sync->agent, w->id);
+	if (w->retried || (l == NULL && c == NULL))
 		return false;
-	spare = l != NULL ? &l->spare : spare_of_check(s->agent, c);
+	spare = l != NULL ? &l->spare : spare_of_check(w->sync->agent, c);
 	if (spare->secret == NULL)
 		return false;
 	spare->in_use = !spare->in_use;
-	if (s->switched && !spare->in_use)
+	if (w->switched && !spare->in_use)
 		return false;
-	push_item(s, l != NULL ? &l->out : &c->out);
-	s->switched = true;
+	/* The item may have changed, and is then sent in its turn. */
+	u = l != NULL ? &l->out : &c->out;
+	if (sync_conflicts(w->sync, u, w))
+		end_write(w, now);
+	else {
+		push_item(w, u);
+		w->switched = true;
+	}
 	return true;
 }
 
 /* Says it if it is new, with the token that lacks the right. */
 static void
-say_refused(struct sync *s, const struct refusal *r, const char *why,
+say_refused(struct write *w, const struct refusal *r, const char *why,
     const char *kind, const char *id, uint64_t *last)
 {
-	if (!refusal_new(s->agent, r, last))
+	if (!refusal_new(w->sync->agent, r, last))
 		return;
-	sync_say(s, true, "%s %s: the servers rejected its %s: %s", kind, id,
-	    s->deregister ? "deregistration" : "registration", why);
+	sync_say(w->sync, w->owner, true,
+	    "%s %s: the servers rejected its %s: %s", kind, id,
+	    w->deregister ? "deregistration" : "registration", why);
 }
 
 /*
@@ -560,15 +570,15 @@ say_refused(struct sync *s, const struct refusal *r, const char *why,
  * strays anew.
  */
 static void
-refused(struct sync *s, const char *error, uint64_t now)
+refused(struct write *w, const char *error, uint64_t now)
 {
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
-	struct agent		*a = s->agent;
+	struct local_service	*l = pushed_service(w);
+	struct local_check	*c = pushed_check(w);
+	struct agent		*a = w->sync->agent;
 	struct refusal		 r = { .error = error };
 	char			 why[LOG_LINE_MAX];
 
-	if (s->push == PUSH_NODE || s->retried) {
+	if (w->push == PUSH_NODE || w->retried) {
 		r.or_else = TOKEN_AGENT;
 		r.resource = ACL_NODE;
 		r.name = a->conf.node_name;
@@ -576,7 +586,7 @@ refused(struct sync *s, const char *error, uint64_t now)
 		r.own = str_or(l->spare.secret, l->token);
 		r.container = l->source == AGENT_CONTAINER;
 		r.resource = ACL_SERVICE;
-		r.name = str_or(l->svc.service, s->id);
+		r.name = str_or(l->svc.service, w->id);
 	} else if (c != NULL) {
 		r.own = str_or(spare_of_check(a, c)->secret, c->token);
 		r.or_else = agent_check_fallback(c);
@@ -587,16 +597,16 @@ refused(struct sync *s, const char *error, uint64_t now)
 		    c->chk.service_name;
 	}
 	refusal_text(&r, why, sizeof(why));
-	keep_why(s, why, now);
-	if (s->push == PUSH_NODE)
-		say_refused(s, &r, why, "node", a->conf.node_name,
+	keep_why(w, why, now);
+	if (w->push == PUSH_NODE)
+		say_refused(w, &r, why, "node", a->conf.node_name,
 		    &a->node_refused);
 	else if (l != NULL)
-		say_refused(s, &r, why, "service", s->id, &l->refused);
+		say_refused(w, &r, why, "service", w->id, &l->refused);
 	else if (c != NULL)
-		say_refused(s, &r, why, "check", s->id, &c->refused);
-	if (!s->deregister) {
-		registered(s, true);
+		say_refused(w, &r, why, "check", w->id, &c->refused);
+	if (!w->deregister) {
+		registered(w, true);
 		return;
 	}
 	if (l != NULL)
@@ -614,22 +624,26 @@ is_outage(const char *error)
 	    err_is_node_conflict(error);
 }
 
-/* The failure ends the run.  Items that were not tried yet start another. */
+/* The first failure of a run is logged.  No further write starts. */
 static void
-push_failed(struct sync *s, const char *error)
+push_failed(struct write *w, const char *error)
 {
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
-	unsigned		 failures;
+	struct sync		*s = w->sync;
+	struct local_service	*l = pushed_service(w);
+	struct local_check	*c = pushed_check(w);
 
-	if (s->push == PUSH_NODE || is_outage(error))
+	if (s->failure == FAILURE_NONE) {
+		sync_say_failure(s, w->owner, error);
+		s->failure = FAILURE_OF_ITEM;
+	}
+	if (w->push == PUSH_NODE || is_outage(error)) {
+		s->failure = FAILURE_OUTAGE;
 		return;
+	}
 	if (l != NULL)
 		l->failures++;
 	if (c != NULL)
 		c->failures++;
-	if (next_item(s->agent, true, &failures) != NULL && failures == 0)
-		s->changed = true;
 }
 
 /* ---- failures of services whose token has ended ---- */
@@ -639,21 +653,21 @@ push_failed(struct sync *s, const char *error)
  * The agent's token may set the check to critical, but never back to passing.
  */
 static bool
-report_failure(struct sync *s)
+report_failure(struct write *w)
 {
-	struct local_check	*c = pushed_check(s);
+	struct local_check	*c = pushed_check(w);
 	struct register_request	 r;
 	struct health_check	 row;
 
-	if (s->deregister || c == NULL ||
+	if (w->deregister || c == NULL ||
 	    str_empty(c->chk.service_id) || !agent_check_failing(c))
 		return false;
-	push_begin(s, PUSH_FAILURE, c->chk.check_id, c->gen, false);
-	request_node(s, &r);
-	row = row_of(s, c);
+	push_begin(w, PUSH_FAILURE, c->chk.check_id, c->gen, false);
+	request_node(w->sync, &r);
+	row = row_of(w->sync, c);
 	r.check = &row;
-	r.token = agent_token(s->agent, TOKEN_AGENT);
-	send_register(s, &r);
+	r.token = agent_token(w->sync->agent, TOKEN_AGENT);
+	send_register(w, &r);
 	row_done(&row);
 	return true;
 }
@@ -664,9 +678,9 @@ report_failure(struct sync *s)
  * the next full sync could register it again.
  */
 static bool
-withdraw_instance(struct sync *s, struct local_check *c)
+withdraw_instance(struct write *w, struct local_check *c)
 {
-	struct agent			*a = s->agent;
+	struct agent			*a = w->sync->agent;
 	struct local_service		*l;
 	struct deregister_request	 r = {
 		.datacenter = a->conf.datacenter, .node = a->conf.node_name,
@@ -678,74 +692,73 @@ withdraw_instance(struct sync *s, struct local_check *c)
 	if (l == NULL ||
 	    strcmp(agent_token_of(a, l->token), agent_check_token(a, c)) != 0)
 		return false;
-	s->push = PUSH_WITHDRAWAL;
-	s->ops.call("Catalog.Deregister", &deregister_request_schema, &r,
-	    s->ops.arg);
+	w->push = PUSH_WITHDRAWAL;
+	send_call(w, "Catalog.Deregister", &deregister_request_schema, &r);
 	return true;
 }
 
 /* Handles the response to report_failure() or withdraw_instance(). */
 static void
-failure_told(struct sync *s, const char *error, uint64_t now)
+failure_told(struct write *w, const char *error, uint64_t now)
 {
-	struct local_check	*c = pushed_check(s);
+	struct local_check	*c = pushed_check(w);
 
 	if (error == NULL)
-		sync_say(s, false, "check %s: %s with the agent's token", s->id,
-		    s->push == PUSH_FAILURE ? "reported as critical" :
+		sync_say(w->sync, w->owner, false,
+		    "check %s: %s with the agent's token", w->id,
+		    w->push == PUSH_FAILURE ? "reported as critical" :
 		    "deregistered its failing instance");
 	else if (err_is_denial(error)) {
-		if (s->push == PUSH_FAILURE && c != NULL &&
-		    withdraw_instance(s, c))
+		if (w->push == PUSH_FAILURE && c != NULL &&
+		    withdraw_instance(w, c))
 			return;
 	} else if (!err_is_not_registered(error)) {
 		if (c != NULL)
-			agent_check_synced(s->agent, c, false);
-		push_failed(s, error);
-		sync_failed(s, error, now);
-		return;
+			agent_check_synced(w->sync->agent, c, false);
+		push_failed(w, error);
 	}
-	sync_next(s, now);
+	end_write(w, now);
 }
 
 void
-sync_told(struct sync *s, const char *error, uint64_t now)
+sync_told(struct write *w, const char *error, uint64_t now)
 {
-	if (s->push == PUSH_FAILURE || s->push == PUSH_WITHDRAWAL) {
-		failure_told(s, error, now);
+	struct sync	*s = w->sync;
+
+	if (w->push == PUSH_FAILURE || w->push == PUSH_WITHDRAWAL) {
+		failure_told(w, error, now);
 		return;
 	}
-	if (error != NULL && err_is_denial(error) && switch_token(s))
+	if (error != NULL && err_is_denial(error) && switch_token(w, now))
 		return;
 	if (error == NULL) {
 		s->held = 0;
-		if (s->deregister)
-			deregistered(s);
+		if (w->deregister)
+			deregistered(w);
 		else
-			registered(s, false);
-	} else if (err_is_denial(error) && affects_namesake(s)) {
-		if (s->deregister)
-			deregistered(s);
+			registered(w, false);
+	} else if (err_is_denial(error) && affects_namesake(w)) {
+		if (w->deregister)
+			deregistered(w);
 		else
-			refused(s, error, now);
+			refused(w, error, now);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(s) || retry_as_default(s))
+		if (end_as_agent(w) || retry_as_default(w))
 			return;
-		refused(s, error, now);
-		if (report_failure(s))
+		refused(w, error, now);
+		if (report_failure(w))
 			return;
-	} else if (s->deregister && err_is_not_registered(error))
-		deregistered(s);
+	} else if (w->deregister && err_is_not_registered(error))
+		deregistered(w);
 	else {
-		push_failed(s, error);
-		keep_why(s, error, now);
 		/* For a recreated or renamed host, this ends in seconds. */
-		if (err_is_node_conflict(error) && s->held++ < HELD_TRIES)
+		if (err_is_node_conflict(error) && s->failure == FAILURE_NONE &&
+		    s->held++ < HELD_TRIES)
 			s->up_at = now + sync_stagger(s, SERVER_UP_MS);
-		sync_failed(s, error, now);
-		return;
+		push_failed(w, error);
+		keep_why(w, error, now);
 	}
-	sync_next(s, now);
+	end_write(w, now);
 }
 
 /*
@@ -764,7 +777,7 @@ sync_unread(struct sync *s, const char *error, uint64_t now)
 
 	if (refusal_new(s->agent, &r, &s->unread)) {
 		refusal_text(&r, why, sizeof(why));
-		sync_say(s, true,
+		sync_say(s, NULL, true,
 		    "anti-entropy: cannot read this node's catalog entries: %s",
 		    err_is_denial(error) ? why : error);
 	}
