@@ -89,40 +89,81 @@ changes_a_file(const struct file_batch *b)
 	return false;
 }
 
-/*
- * One sync covers a run of changes in the same directory.  A batch that changes
- * nothing needs it too, because an earlier one may have ended before its sync.
- */
-static int
-install_all(struct file_batch *b, bool changes)
+static bool
+has_unsynced(const struct file_batch *b)
 {
-	struct batched_file	*f, *end = b->item + b->n;
+	return b->error == 0 && b->synced < b->done;
+}
 
-	b->began = changes;
-	for (f = b->item; f < end; f++) {
-		if (changes && install(f) == -1)
-			return -1;
-		if ((f + 1 == end || !same_dir(f->path, f[1].path)) &&
-		    file_sync_dir_of(f->path) == -1)
-			return -1;
+/* Installs the next files that are in one directory.  False: there are none. */
+static bool
+install_run(struct file_batch *b)
+{
+	while (b->error == 0 && b->done < b->n && (b->done == b->synced ||
+	    same_dir(b->item[b->synced].path, b->item[b->done].path))) {
+		b->began = b->changes;
+		if (b->changes && install(&b->item[b->done]) == -1)
+			b->error = errno;
+		b->done++;
 	}
-	return 0;
+	return has_unsynced(b);
+}
+
+/*
+ * Syncs the directory of the first batch's run, for the others too.  A batch
+ * that changes nothing needs that as well, because an earlier one may have
+ * ended before its sync.
+ */
+static void
+sync_directory(struct file_batch *const *b, size_t n)
+{
+	const char	*path = b[0]->item[b[0]->synced].path;
+	const int	 error = file_sync_dir_of(path) == -1 ? errno : 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (i == 0 || (has_unsynced(b[i]) &&
+		    same_dir(path, b[i]->item[b[i]->synced].path))) {
+			b[i]->synced = b[i]->done;
+			b[i]->error = error;
+		}
+}
+
+static void
+remove_temps(const struct file_batch *b)
+{
+	for (size_t i = 0; i < b->n; i++)
+		if (b->item[i].temp != NULL)
+			(void)unlink(b->item[i].temp);
+}
+
+void
+file_batch_commit_all(struct file_batch *const *b, size_t n)
+{
+	bool	more = true;
+
+	for (size_t i = 0; i < n; i++) {
+		b[i]->done = b[i]->synced = 0;
+		b[i]->changes = changes_a_file(b[i]);
+		b[i]->error = b[i]->changes && write_temps(b[i]) == -1 ?
+		    errno : 0;
+	}
+	while (more) {
+		more = false;
+		for (size_t i = 0; i < n; i++)
+			more |= install_run(b[i]);
+		for (size_t i = 0; i < n; i++)
+			if (has_unsynced(b[i]))
+				sync_directory(b + i, n - i);
+	}
+	for (size_t i = 0; i < n; i++)
+		remove_temps(b[i]);
 }
 
 int
 file_batch_commit(struct file_batch *b)
 {
-	const bool	changes = changes_a_file(b);
-	size_t		i;
-	int		error;
-
-	if ((!changes || write_temps(b) == 0) && install_all(b, changes) == 0)
-		return 0;
-	error = errno;
-	for (i = 0; i < b->n; i++)
-		if (b->item[i].temp != NULL)
-			(void)unlink(b->item[i].temp);
-	return error;
+	file_batch_commit_all(&b, 1);
+	return b->error;
 }
 
 void

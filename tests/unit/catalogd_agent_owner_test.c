@@ -23,21 +23,6 @@ no_stage(const char *id, const struct local_service *s, void *arg)
 	(void)arg;
 }
 
-static const struct acl *
-token_new(const char *accessor)
-{
-	struct acl_part		 part = { .name = "services" };
-	const struct acl	*acl;
-	char			*why = NULL;
-
-	part.rules = acl_rules_parse("service_prefix \"\" { policy = "
-	    "\"write\" }", ACL_SYNTAX_CURRENT, &why);
-	ck_assert_ptr_nonnull(part.rules);
-	acl = acl_new(accessor, &part, 1, ACL_DEFAULT_DENY);
-	acl_rules_drop(part.rules);
-	return acl;
-}
-
 /* Registers an instance with a TTL check, or without one. */
 static int
 add(const struct acl *acl, const char *name, size_t n, bool with_check)
@@ -75,7 +60,7 @@ assert_blamed(const char *limit, const char *owner)
 
 START_TEST(the_quota_of_services_refuses_only_the_largest_owner)
 {
-	const struct acl	*acl = token_new("nomad");
+	const struct acl	*acl = acl_of_services("nomad");
 
 	agent = agent_make(&effects);
 	limits_notify(on_pressure);
@@ -94,7 +79,7 @@ END_TEST
 
 START_TEST(the_quota_of_checks_refuses_only_the_largest_owner)
 {
-	const struct acl	*acl = token_new("nomad");
+	const struct acl	*acl = acl_of_services("nomad");
 
 	agent = agent_make(&effects);
 	limits_notify(on_pressure);
@@ -115,7 +100,7 @@ END_TEST
 
 START_TEST(a_rename_gives_no_room_to_the_largest_owner)
 {
-	const struct acl	*acl = token_new("nomad");
+	const struct acl	*acl = acl_of_services("nomad");
 
 	agent = agent_make(&effects);
 	limits_notify(on_pressure);
@@ -191,7 +176,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *p,
 static void
 send_service(struct agent_api *api, const char *name, int *answers)
 {
-	struct agent_caller	 caller = { .acl = token_new(name),
+	struct agent_caller	 caller = { .acl = acl_of_services(name),
 				    .secret = "secret" };
 	struct agent_register	 r = {
 		.service.name = (char *)(uintptr_t)name
@@ -211,6 +196,7 @@ START_TEST(a_write_waits_neither_for_the_disk_nor_the_sync_of_another_token)
 	struct agent_api_ops	 ops = { .push = no_sync,
 				    .pushing = always_pushing,
 				    .commit = slow_commit,
+				    .end_request = no_sync,
 				    .end_commit = end_commit };
 	struct agent_api	*api;
 	int			 ads = 0, web = 0;

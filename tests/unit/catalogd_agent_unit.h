@@ -276,6 +276,22 @@ result(struct agent *a, const char *id, const char *status,
 	agent_result(a, &r, now);
 }
 
+/* Returns the permissions of a token that may write every service. */
+static inline const struct acl *
+acl_of_services(const char *accessor)
+{
+	struct acl_part		 part = { .name = "services" };
+	const struct acl	*acl;
+	char			*why = NULL;
+
+	part.rules = acl_rules_parse("service_prefix \"\" { policy = "
+	    "\"write\" }", ACL_SYNTAX_CURRENT, &why);
+	ck_assert_ptr_nonnull(part.rules);
+	acl = acl_new(accessor, &part, 1, ACL_DEFAULT_DENY);
+	acl_rules_drop(part.rules);
+	return acl;
+}
+
 /* An answer of a method, the last of n. */
 struct got { int n; enum call_status status; char *error; struct wbuf body; };
 

@@ -28,7 +28,10 @@ static struct agent_api		*api;
 static struct effects		 effects;
 static struct got		 got;
 static char			 dir[64];
-static unsigned			 commits;
+static unsigned			 commits, undone;
+/* If this is set, it gets every request too, and applies it at once. */
+static struct agent_api		*twin;
+static struct got		 twin_got;
 
 /* These replace the C library's fsync().  Call number failing_sync fails. */
 static unsigned	syncs, failing_sync;
@@ -92,9 +95,17 @@ commit(void *arg)
 }
 
 static void
+end_request(void *arg)
+{
+	(void)arg;
+	agent_files_end_request(files);
+}
+
+static void
 end_commit(bool applied, void *arg)
 {
 	(void)arg;
+	undone += !applied;
 	agent_files_end_commit(files, applied, agent, 0, WALL_NS);
 }
 
@@ -136,6 +147,7 @@ start(void)
 {
 	struct agent_api_ops	ops = { .push = no_sync, .new_token = no_sync,
 				    .pushing = never_busy, .commit = commit,
+				    .end_request = end_request,
 				    .end_commit = end_commit };
 
 	agent = restart(&effects, 0, WALL_S);
@@ -189,6 +201,8 @@ send_request(const char *method, struct schema *schema, const char *fmt, ...)
 	va_end(ap);
 	from_json(schema, json, body);
 	w = agent_ask(api, method, schema, body, 0, &got);
+	if (twin != NULL)
+		(void)agent_ask(twin, method, schema, body, 0, &twin_got);
 	schema_clear(schema, body);
 	free(body);
 	return w;
@@ -247,9 +261,9 @@ assert_disk_matches(void)
 }
 
 static void
-send_random(struct rng *rng)
+send_random(struct rng *rng, unsigned ids)
 {
-	unsigned	s = rng_below(rng, 3), c = rng_below(rng, 4);
+	unsigned	s = rng_below(rng, ids), c = rng_below(rng, ids + 1);
 	unsigned	n = 1 + rng_below(rng, 1000);
 	const char	*flag = n % 2 ? "true" : "false";
 
@@ -326,7 +340,7 @@ START_TEST(a_failed_request_changes_neither_the_agent_nor_its_files)
 		before = describe(agent);
 		syncs = 0;
 		failing_sync = rng_below(&rng, 2) * (1 + rng_below(&rng, 5));
-		send_random(&rng);
+		send_random(&rng, 3);
 		settle();
 		ck_assert_int_eq(got.n, (int)i + 1);
 		after = describe(agent);
@@ -352,7 +366,7 @@ START_TEST(concurrent_requests_and_removals_keep_the_files_right)
 	setup();
 	rng_seed(&rng, 2);
 	for (i = 1; i <= ROUNDS; i++) {
-		send_random(&rng);
+		send_random(&rng, 3);
 		(void)snprintf(id, sizeof(id), "s%u", rng_below(&rng, 12));
 		agent_deregister_service(agent, id, 0);
 		if (i % 4 != 0)
@@ -361,6 +375,110 @@ START_TEST(concurrent_requests_and_removals_keep_the_files_right)
 		ck_assert_int_eq(got.n, i);
 		assert_disk_matches();
 	}
+	teardown();
+}
+END_TEST
+
+START_TEST(requests_that_share_commits_end_as_they_do_one_by_one)
+{
+	struct agent_api_ops	 ops = { .push = no_sync, .new_token = no_sync,
+				    .pushing = never_busy };
+	struct effects		 e;
+	struct agent		*serial;
+	struct rng		 rng;
+	char			*expected, *found;
+
+	setup();
+	twin = agent_api_new(serial = restart(&e, 0, WALL_S), &ops);
+	rng_seed(&rng, 3);
+	undone = 0;
+	for (int i = 1; i <= 5 * ROUNDS; i++) {
+		send_random(&rng, 5);
+		if (i % 10 != 0)
+			continue;
+		settle();
+		ck_assert_int_eq(got.n, i);
+		ck_assert_str_eq(found = describe(agent),
+		    expected = describe(serial));
+		free(found);
+		free(expected);
+		assert_disk_matches();
+	}
+	ck_assert_uint_eq(undone, 0);
+	agent_api_free(twin);
+	twin = NULL;
+	free(twin_got.error);
+	wb_free(&twin_got.body);
+	discard(serial, &e);
+	teardown();
+}
+END_TEST
+
+static void
+send_services(int n, int port)
+{
+	for (int i = 0; i < n; i++)
+		send_request("Agent.RegisterService", &agent_register_schema,
+		    "{\"Service\":{\"Name\":\"s%d\",\"Port\":%d,"
+		    "\"Check\":{\"TTL\":\"1h\"}}}", i, port);
+	settle();
+}
+
+/* The first request is written alone, and the others wait for it. */
+START_TEST(waiting_requests_share_the_syncs_of_the_directories)
+{
+	setup();
+	syncs = 0;
+	send_services(21, 1);
+	ck_assert_int_eq(got.n, 21);
+	ck_assert_uint_eq(syncs, 21 * 2 + 2 * 2);
+	syncs = 0;
+	send_services(21, 1);
+	ck_assert_uint_eq(syncs, 2 * 2);
+	teardown();
+}
+END_TEST
+
+START_TEST(a_failed_sync_in_a_shared_commit_leaves_the_files_right)
+{
+	setup();
+	for (int i = 1; i <= 14; i++) {
+		syncs = undone = 0;
+		failing_sync = (unsigned)i;
+		send_services(5, i);
+		ck_assert_int_eq(got.n, 5 * i);
+		/* A failed request passes through two commits. */
+		ck_assert_uint_eq(undone / 2, i <= 12 ? 1 : 4);
+		assert_disk_matches();
+	}
+	teardown();
+}
+END_TEST
+
+START_TEST(invalid_requests_that_have_waited_get_their_errors)
+{
+	static const char *const services[] = {
+		"{}", "{\"ID\":\"x\"}", "{\"Name\":\"x\",\"Checks\":[{},{}]}",
+		"{\"Name\":\"y\",\"Check\":{\"HTTP\":\"x\",\"Notes\":\"n\"}}"
+	};
+
+	setup();
+	send_service("{\"Name\":\"web\"}");
+	send_service("{\"Name\":\"db\"}");
+	for (size_t i = 0; i < NELEM(services); i++)
+		send_service(services[i]);
+	send_request("Agent.RegisterCheck", &check_def_schema, "{}");
+	send_request("Agent.RegisterCheck", &check_def_schema,
+	    "{\"Name\":\"c\",\"ServiceID\":\"none\"}");
+	send_request("Agent.DeregisterService", &agent_id_schema, "{}");
+	send_request("Agent.DeregisterCheck", &agent_id_schema, "{}");
+	send_request("Agent.Maintenance", &agent_maintenance_schema,
+	    "{\"ServiceID\":\"none\"}");
+	settle();
+	ck_assert_int_eq(got.n, 11);
+	ck_assert_uint_eq(agent->nservices, 2);
+	ck_assert_uint_eq(agent->nchecks, 0);
+	assert_disk_matches();
 	teardown();
 }
 END_TEST
@@ -579,6 +697,10 @@ UNIT_MAIN("catalogd_change",
     a_request_takes_effect_and_is_answered_after_its_write,
     a_failed_request_changes_neither_the_agent_nor_its_files,
     concurrent_requests_and_removals_keep_the_files_right,
+    requests_that_share_commits_end_as_they_do_one_by_one,
+    waiting_requests_share_the_syncs_of_the_directories,
+    a_failed_sync_in_a_shared_commit_leaves_the_files_right,
+    invalid_requests_that_have_waited_get_their_errors,
     checks_of_a_damaged_service_pass_to_no_other,
     checks_return_with_their_service_unless_it_replaces_them,
     a_flood_of_states_loses_no_other_change,

@@ -27,11 +27,13 @@ struct agent_api_ops {
 	bool	(*silent)(void *arg);
 	/*
 	 * Starts to write what the agent has staged.  Returns EINPROGRESS if
-	 * agent_api_stored() will follow, 0 if nothing needs to be written, or
-	 * an errno value.  NULL: nothing is stored.
+	 * agent_api_stored() will follow for each request, 0 if nothing needs
+	 * to be written, or an errno value.  NULL: nothing is stored.
 	 */
 	int	(*commit)(void *arg);
-	/* Follows each write.  If !applied, the files must be put back. */
+	/* Follows the files of each request that has waited for a commit. */
+	void	(*end_request)(void *arg);
+	/* Follows each result.  If !applied, the files must be put back. */
 	void	(*end_commit)(bool applied, void *arg);
 	/* Optional.  The API has set one of the agent's tokens. */
 	void	(*token_set)(void *arg);
@@ -110,8 +112,8 @@ struct agent_wait *agent_api_call(struct agent_api *, const char *method,
     uint64_t now, call_fn *, void *arg);
 void agent_api_cancel(struct agent_wait *);
 /*
- * Reports the result of ops.commit: 0, an errno value, or EAGAIN if the files
- * have changed meanwhile and the request must be staged again.
+ * Reports the result of the next request of a commit: 0, an errno value, or
+ * EAGAIN if the files have changed meanwhile and it must be staged again.
  */
 void agent_api_stored(struct agent_api *, int error, uint64_t now);
 /* A user event "consul:event:NAME" that gossip brought. */

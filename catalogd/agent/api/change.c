@@ -5,8 +5,9 @@
  * Such a request runs twice.  The first run validates it and stages its files
  * without changing the agent.  The second run follows when the files are on
  * disk, and changes the agent.  A request whose write fails therefore has no
- * effect.  One request runs at a time.  Each caller's requests run in order,
- * and the callers take turns.
+ * effect.  Each caller's requests run in order, and the callers take turns.
+ * Requests that have waited share a commit if they are independent, as
+ * footprint.h defines.  Each still has its own result.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,17 +15,25 @@
 
 #include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/defaults_query.h"
+#include "catalogd/agent/api/footprint.h"
 #include "common/net/writer.h"
 
 /* Bounds on the requests that wait for the disk. */
 #define CHANGES_MAX		8192
 #define CHANGE_BYTES_MAX	(64u << 20)
 
+/* Bounds on the requests of one commit, for which the next caller waits. */
+#define GROUP_MAX		32
+#define GROUP_BYTES		(256u << 10)
+
 #define SYNCED_MS		3000	/* the longest wait for a sync */
 
 struct changes {
-	struct agent_change	*writing;	/* or NULL */
-	struct fair_queue	*queue;		/* those that wait behind it */
+	/* The requests of the commit.  One that has ended is NULL. */
+	struct agent_change	*group[GROUP_MAX];
+	size_t			 n, nresults;
+	bool			 busy;		/* New requests must wait. */
+	struct fair_queue	*queue;
 	struct limit		*limit;
 };
 
@@ -43,6 +52,7 @@ struct agent_change {
 	struct agent_caller	 caller;
 	char			*secret, *by;
 	struct write_wait	*wait;		/* NULL: the caller has gone */
+	bool			 failed;	/* Its response must wait. */
 };
 
 /* ---- the wait ---- */
@@ -131,19 +141,27 @@ fail_to_store(struct api_request *r, const struct api_change *kind, int error)
 	    writer_strerror(error));
 }
 
-/* Returns 1 if the write has started, 0 if none is needed, or -1. */
 static int
 stage(struct api_request *r, const struct api_change *kind)
+{
+	int	rc;
+
+	r->api->agent->staging = true;
+	rc = kind->run(r);
+	r->api->agent->staging = false;
+	return rc;
+}
+
+/* Returns 1 if the write has started, 0 if none is needed, or -1. */
+static int
+write_alone(struct api_request *r, const struct api_change *kind)
 {
 	struct agent_api	*api = r->api;
 	int			 rc;
 
 	if (api->ops.commit == NULL)
 		return 0;
-	api->agent->staging = true;
-	rc = kind->run(r);
-	api->agent->staging = false;
-	if (rc == -1)
+	if (stage(r, kind) == -1)
 		return -1;
 	if ((rc = api->ops.commit(api->ops.arg)) == EINPROGRESS)
 		return 1;
@@ -204,11 +222,13 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	c->wait->change = c;
 	limit_hold(api->changes->limit, &c->share, caller_name(c->by), NULL,
 	    cost_of(r));
-	if (api->changes->writing == NULL)
-		api->changes->writing = c;
-	else
+	c->item.arg = c;
+	if (api->changes->busy)
 		fair_queue_add(api->changes->queue, &c->item,
 		    caller_name(c->by), c);
+	else
+		api->changes->group[api->changes->n++] = c;
+	api->changes->busy = true;
 }
 
 int
@@ -220,7 +240,7 @@ api_change(struct api_request *r, const struct api_change *kind)
 	if (!limit_admits(api->changes->limit, caller_name(api->agent->by),
 	    NULL, cost_of(r)))
 		return fail_to_store(r, kind, WRITER_EFULL);
-	if (api->changes->writing == NULL && (rc = stage(r, kind)) == -1)
+	if (!api->changes->busy && (rc = write_alone(r, kind)) == -1)
 		return -1;
 	if (rc == 0)
 		return api_answer_when_synced(r, kind->run(r));
@@ -228,21 +248,27 @@ api_change(struct api_request *r, const struct api_change *kind)
 	return 0;
 }
 
-/* Applies the change unless rc is -1, and answers.  Returns the new rc. */
+/* Returns 0, or -1 with the error set. */
 static int
+apply(struct agent_change *c, uint64_t now)
+{
+	struct agent	*a = c->request.api->agent;
+	int		 rc;
+
+	c->request.now = now;
+	a->by = c->by;
+	rc = c->kind->run(&c->request);
+	a->by = NULL;
+	return rc;
+}
+
+/* Frees the change.  Its caller gets the error, or waits for the servers. */
+static void
 conclude(struct agent_change *c, int rc, uint64_t now)
 {
-	struct agent		*a = c->request.api->agent;
 	struct write_wait	*w = c->wait;
-	struct api_request	 r;
+	struct api_request	 r = c->request;
 
-	if (rc == 0) {
-		c->request.now = now;
-		a->by = c->by;
-		rc = c->kind->run(&c->request);
-		a->by = NULL;
-	}
-	r = c->request;
 	c->request.owner = NULL;
 	change_free(c);
 	if (w != NULL && rc == 0) {
@@ -254,39 +280,126 @@ conclude(struct agent_change *c, int rc, uint64_t now)
 		api_error(&r);
 	}
 	free(r.owner);
-	return rc;
 }
 
-/* Takes the next request out of the queue.  Returns NULL if none waits. */
-static struct agent_change *
-next_change(struct agent_api *api)
+/* ---- commits ---- */
+
+/* The requests that have been staged for the next commit. */
+struct gathering {
+	struct footprint	 footprint;
+	size_t			 bytes;
+	bool			 closed;	/* No other can join. */
+};
+
+/* Returns true if the request can be the next of the commit, and counts it. */
+static bool
+join(struct agent_api *api, struct gathering *g, const struct agent_change *c)
 {
-	struct fair_item	*item = fair_queue_take(api->changes->queue);
+	const struct api_request	*r = &c->request;
+	struct footprint		 own = { 0 };
+	bool				 shares, joins;
 
-	return item == NULL ? NULL : item->arg;
+	shares = c->failed || (c->kind->describe != NULL &&
+	    c->kind->describe(api->agent, r->body, &own));
+	joins = api->changes->n == 0 ||
+	    (shares && g->bytes + r->len <= GROUP_BYTES &&
+	    footprint_is_independent(api->agent, r->acl, &own, &g->footprint));
+	if (joins) {
+		footprint_add(&g->footprint, &own);
+		g->bytes += r->len;
+		g->closed = !shares;
+	}
+	footprint_clear(&own);
+	return joins;
 }
 
+/* Stages the next requests in turn.  An invalid one gets its error at once. */
+static void
+gather(struct agent_api *api, uint64_t now)
+{
+	struct changes		*all = api->changes;
+	struct gathering	 g = { 0 };
+	struct fair_item	*item;
+	struct agent_change	*c;
+
+	while (all->n < GROUP_MAX && !g.closed &&
+	    (item = fair_queue_first(all->queue)) != NULL &&
+	    join(api, &g, item->arg)) {
+		c = fair_queue_take(all->queue)->arg;
+		c->request.now = now;
+		if (!c->failed && stage(&c->request, c->kind) == -1) {
+			conclude(c, -1, now);
+			break;
+		}
+		api->ops.end_request(api->ops.arg);
+		all->group[all->n++] = c;
+	}
+	footprint_clear(&g.footprint);
+}
+
+static void
+commit_next(struct agent_api *api, uint64_t now)
+{
+	struct changes		*all = api->changes;
+	struct agent_change	*c;
+	int			 error;
+
+	while (fair_queue_length(all->queue) > 0) {
+		gather(api, now);
+		if (all->n == 0)
+			continue;
+		if ((error = api->ops.commit(api->ops.arg)) == EINPROGRESS)
+			return;
+		for (size_t i = 0; i < all->n; i++) {
+			c = all->group[i];
+			conclude(c, c->failed ? -1 :
+			    fail_to_store(&c->request, c->kind, error), now);
+		}
+		all->n = 0;
+	}
+	all->busy = false;
+}
+
+/* Puts the requests of the commit that have not ended first in the queue. */
+static void
+requeue_group(struct changes *all)
+{
+	struct agent_change	*c;
+
+	for (all->nresults = 0; all->n > 0;)
+		if ((c = all->group[--all->n]) != NULL)
+			fair_queue_prepend(all->queue,
+			    fair_queue_id(caller_name(c->by)), &c->item);
+}
+
+/*
+ * A request that fails here may have changed files, which a crash must not
+ * bring back after its error.  So it passes through the next commit without
+ * files, and that commit follows the one that puts the old files back.
+ */
 void
 agent_api_stored(struct agent_api *api, int error, uint64_t now)
 {
-	struct agent_change	*c = api->changes->writing;
-	int			 rc;
+	struct changes		*all = api->changes;
+	struct agent_change	*c = all->group[all->nresults];
+	const bool		 had_failed = c->failed;
+	bool			 applied = false;
 
-	/* After EAGAIN, the loop below stages the same request again. */
-	if (error != EAGAIN) {
-		rc = error == 0 ? 0 :
-		    fail_to_store(&c->request, c->kind, error);
-		error = conclude(c, rc, now);
-		api->changes->writing = next_change(api);
+	if (!had_failed && error == 0)
+		c->failed = !(applied = apply(c, now) == 0);
+	else if (!had_failed && error != EAGAIN) {
+		(void)fail_to_store(&c->request, c->kind, error);
+		c->failed = true;
 	}
-	api->ops.end_commit(error == 0, api->ops.arg);
-	while ((c = api->changes->writing) != NULL) {
-		c->request.now = now;
-		if ((rc = stage(&c->request, c->kind)) == 1)
-			break;
-		(void)conclude(c, rc, now);
-		api->changes->writing = next_change(api);
+	if (applied || had_failed) {
+		all->group[all->nresults] = NULL;
+		conclude(c, applied ? 0 : -1, now);
 	}
+	api->ops.end_commit(applied, api->ops.arg);
+	if (++all->nresults < all->n)
+		return;
+	requeue_group(all);
+	commit_next(api, now);
 }
 
 void
@@ -300,9 +413,11 @@ api_changes_init(struct agent_api *api)
 void
 api_changes_free(struct agent_api *api)
 {
-	for (; api->changes->writing != NULL;
-	    api->changes->writing = next_change(api))
-		change_free(api->changes->writing);
+	struct fair_item	*item;
+
+	requeue_group(api->changes);
+	while ((item = fair_queue_take(api->changes->queue)) != NULL)
+		change_free(item->arg);
 	fair_queue_free(api->changes->queue);
 	limit_free(api->changes->limit);
 	free(api->changes);

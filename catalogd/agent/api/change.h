@@ -6,10 +6,15 @@
 
 #include "catalogd/agent/api/request.h"
 
+struct footprint;
+
 struct api_change {
 	/* Obeys agent->staging.  Returns 0, or -1 with the error set. */
 	int		(*run)(struct api_request *);
 	const char	*failure;	/* prefix of a failed write's error */
+	/* As in footprint.h.  NULL: the request shares its commit with none. */
+	bool		(*describe)(struct agent *, const void *body,
+			    struct footprint *);
 };
 
 void api_changes_init(struct agent_api *);

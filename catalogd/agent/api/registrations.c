@@ -14,6 +14,7 @@
 #include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/defaults_query.h"
+#include "catalogd/agent/api/footprint.h"
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/write_order.h"
@@ -897,20 +898,23 @@ on_agent_update_check(struct api_request *r)
 	return api_answer_when_synced(r, write_order_run(r, &t, update_check));
 }
 
-#define DURABLE(id, run, failure)					\
+#define DURABLE(id, run, describe, failure)				\
 int									\
 on_##id(struct api_request *r)						\
 {									\
-	static const struct api_change	 kind = { run, failure };	\
+	static const struct api_change	 kind = { run, failure, describe }; \
 									\
 	return api_change(r, &kind);					\
 }
 
-DURABLE(agent_register_service, put_service, "failed persisting service: ")
-DURABLE(agent_register_check, put_check, "failed persisting check: ")
-DURABLE(agent_deregister_service, delete_service,
+DURABLE(agent_register_service, put_service, footprint_of_service,
+    "failed persisting service: ")
+DURABLE(agent_register_check, put_check, footprint_of_check,
+    "failed persisting check: ")
+DURABLE(agent_deregister_service, delete_service, footprint_of_service_removal,
     "cannot remove the stored service: ")
-DURABLE(agent_deregister_check, delete_check,
+DURABLE(agent_deregister_check, delete_check, footprint_of_check_removal,
     "cannot remove the stored check: ")
-DURABLE(agent_maintenance, put_maintenance, "failed persisting check: ")
-DURABLE(agent_token, set_token, "Failed to persist tokens - ")
+DURABLE(agent_maintenance, put_maintenance, footprint_of_maintenance,
+    "failed persisting check: ")
+DURABLE(agent_token, set_token, NULL, "Failed to persist tokens - ")
