@@ -80,6 +80,10 @@ inherit(const struct service_def *service, struct service_def *sidecar)
 	}
 	if (sidecar->locality == NULL)
 		sidecar->locality = locality_dup(service->locality);
+	if (sidecar->weights == NULL && service->weights != NULL) {
+		sidecar->weights = xmalloc(sizeof(*sidecar->weights));
+		*sidecar->weights = *service->weights;
+	}
 }
 
 static void
