@@ -11,15 +11,27 @@
 #include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
 #include "common/model/weight.h"
+#include "common/proxy/describe.h"
 #include "common/proxy/gateway.h"
 
-bool
-agent_defaults_apply_to(const struct agent *a,
-    const struct node_service *service)
+static bool
+defaults_apply_to(const struct agent *a, const struct node_service *service)
 {
-	return service_is_gateway(service) || (a->cat.central_config &&
-	    str_equal(service->kind, "connect-proxy") &&
-	    !str_empty(service->proxy.destination_service_id));
+	return service_is_gateway(service) ||
+	    (str_equal(service->kind, "connect-proxy") &&
+	    !str_empty(service->proxy.destination_service_id) &&
+	    (a->cat.central_config ||
+	    (a->cat.proxyd_defaults && sidecar_is_for_proxyd(service))));
+}
+
+bool
+agent_defaults_wanted(const struct agent *a, const struct local_service *s)
+{
+	struct node_service registered = s->svc;	/* borrowed */
+
+	if (s->defaults != NULL)
+		registered.proxy = s->defaults->own;
+	return !s->deleted && defaults_apply_to(a, &registered);
 }
 
 /* A small response is covered by the weight of its service. */
@@ -53,6 +65,7 @@ static bool
 merge(struct agent *a, const struct local_service *s,
     const struct local_defaults *d, struct node_service *svc)
 {
+	struct defaults_response central = d->central;	/* borrowed */
 	size_t	 before = s->weight, after = weight_of_response(&d->central);
 	bool	 fits, admitted;
 
@@ -60,8 +73,11 @@ merge(struct agent *a, const struct local_service *s,
 		before += weight_of_response(&s->defaults->central);
 	schema_clear(&proxy_config_schema, &svc->proxy);
 	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
-	if (a->cat.central_config)
-		proxy_merge(&svc->proxy, &d->central);
+	/* An entry that has had no effect must not open ports without TLS. */
+	if (!a->cat.central_config)
+		memset(&central.expose, 0, sizeof(central.expose));
+	if (a->cat.central_config || !service_is_gateway(svc))
+		proxy_merge(&svc->proxy, &central);
 	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
 	if (!fits)
 		agent_log(a, s->owner, true, "service %s: central defaults are "
@@ -84,7 +100,7 @@ agent_defaults_keep(struct agent *a, struct local_service *s,
 
 	if (d == NULL)
 		return;
-	if (s->deleted || !agent_defaults_apply_to(a, svc) ||
+	if (s->deleted || !defaults_apply_to(a, svc) ||
 	    !str_equal(s->svc.kind, svc->kind) ||
 	    strcmp(agent_owner_of(&s->svc), agent_owner_of(svc)) != 0) {
 		agent_defaults_free(a, s);

@@ -10,9 +10,10 @@
 
 /*
  * As in Consul, only a gateway and the proxy of one particular instance get
- * defaults.  Without central configuration, a gateway uses only its listeners.
+ * defaults.  Without central configuration, a gateway uses only its listeners,
+ * and a sidecar of proxyd can still get everything but Expose.
  */
-bool agent_defaults_apply_to(const struct agent *, const struct node_service *);
+bool agent_defaults_wanted(const struct agent *, const struct local_service *);
 /* Takes the response.  Returns false if the quota has no room for it. */
 bool agent_defaults_set(struct agent *, struct local_service *,
     const struct defaults_response *);

@@ -260,8 +260,7 @@ owner_review(struct agent *a, struct defaults_owner *o)
 
 	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next) {
 		s = agent_service_any(a, q->id);
-		if (s == NULL || s->deleted ||
-		    !agent_defaults_apply_to(a, &s->svc) ||
+		if (s == NULL || !agent_defaults_wanted(a, s) ||
 		    strcmp(s->owner, o->name) != 0) {
 			if (s != NULL)
 				s->defaults_wanted = false;
@@ -309,8 +308,7 @@ review(struct agent_api *api)
 	TAILQ_FOREACH(o, &api->defaults->owners, entry)
 		owner_review(api->agent, o);
 	RB_FOREACH(s, local_services, &api->agent->services)
-		if (!s->deleted && !s->defaults_wanted &&
-		    agent_defaults_apply_to(api->agent, &s->svc))
+		if (!s->defaults_wanted && agent_defaults_wanted(api->agent, s))
 			add_query(api, s);
 	TAILQ_FOREACH_SAFE(o, &api->defaults->owners, entry, next)
 		if (o->nqueries == 0)
@@ -320,8 +318,10 @@ review(struct agent_api *api)
 static bool
 needs_review(const struct agent_api *api)
 {
-	return (api->agent->cat.central_config || api->agent->had_gateway) &&
-	    api->defaults->gen != api->agent->service_gen;
+	const struct agent *a = api->agent;
+
+	return (a->cat.central_config || a->cat.proxyd_defaults ||
+	    a->had_gateway) && api->defaults->gen != a->service_gen;
 }
 
 uint64_t
