@@ -3,6 +3,8 @@
 serve PORT NAME   sends NAME, echoes, and after EOF sends the number of bytes
 call PORT         prints the name of the application behind a port
 calls PORT COUNT  connects so many times
+tally PORT COUNT  does so, and prints the count of each name or "failed" as JSON
+crowd PORT COUNT  does the same, but keeps all connections open until the end
 reset PORT        reads a byte from each connection, and resets it
 knocks PORT COUNT sends a byte to such a server so many times
 pump PORT BYTES   has so many bytes echoed
@@ -12,7 +14,9 @@ flood PORT        sends without reading until that blocks, and prints the count
 
 A PORT is on 127.0.0.1, unless it has the form HOST:PORT.
 """
+import collections
 import contextlib
+import json
 import os
 import socket
 import struct
@@ -75,6 +79,25 @@ def call(port):
 def calls(port, count):
     for _ in range(int(count)):
         connect(port)
+
+
+def tally(port: str, count: str, keep: bool = False) -> None:
+    names: collections.Counter[str] = collections.Counter()
+    kept = []
+    for _ in range(int(count)):
+        try:
+            conn, reader, name = connect(port)
+        except SystemExit:
+            names["failed"] += 1
+            continue
+        names[name] += 1
+        if keep:
+            kept.append((conn, reader))
+    print(json.dumps(names))
+
+
+def crowd(port: str, count: str) -> None:
+    tally(port, count, keep=True)
 
 
 def reset(port):
@@ -149,5 +172,6 @@ def flood(port):
 
 
 if __name__ == "__main__":
-    COMMANDS = serve, call, calls, reset, knocks, pump, echo, hold, flood
+    COMMANDS = (serve, call, calls, tally, crowd, reset, knocks, pump, echo,
+                hold, flood)
     {f.__name__: f for f in COMMANDS}[sys.argv[1]](*sys.argv[2:])

@@ -30,6 +30,10 @@ register() { # NODE JSON [TOKEN]
 	    http://127.0.0.1:8500/v1/agent/service/register
 }
 
+# reaches_only NODE PORT NAME...: do 60 connections reach all of these, and no other?
+# The name "failed" stands for a connection that fails.
+reaches_only() { like "keys == (\"${*:3}\" | split(\" \") | sort)" app "$1" tally "$2" 60; }
+
 # hold NODE PORT: opens a connection that stays, for still_open and was_closed.
 hold() {
 	HELD=$(mktemp "$T/held.XXXXXX")

@@ -193,7 +193,7 @@ fetch_chain(struct fetch *f, const struct feed_request *request)
 	char			 tcp[] = "tcp";
 	struct chain_request	 query = {
 		.name = (char *)request->name,
-		.protocol = request->kind == FEED_CHAIN ? tcp : NULL,
+		.protocol = request->only_tcp ? tcp : NULL, .catch_all = true,
 		.compile_dc = (char *)request->datacenter
 	};
 

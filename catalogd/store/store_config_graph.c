@@ -68,14 +68,6 @@ store_service_protocol(const struct store *s, const char *service)
 	    store_default_protocol(s);
 }
 
-bool
-config_is_http(const char *protocol)
-{
-	return strcasecmp(protocol, "http") == 0 ||
-	    strcasecmp(protocol, "http2") == 0 ||
-	    strcasecmp(protocol, "grpc") == 0;
-}
-
 /* Returns false if the walk has failed. */
 static bool
 step(struct chain *c)

@@ -5,6 +5,7 @@
 #define CATALOGD_STORE_STORE_RESOLVER_H
 
 #include "catalogd/store/store_config.h"
+#include "common/entries/routing.h"
 
 /* The strings are borrowed and never NULL.  The subset can be empty. */
 struct resolver_target {
@@ -22,9 +23,6 @@ bool resolver_same_target(const struct resolver_target *,
 /* Returns a stored resolver's failover for a subset, or NULL. */
 const struct entry_failover *resolver_failover(const struct config_entry *,
     const char *subset);
-
-/* Returns true if routers and splitters apply to the protocol. */
-bool config_is_http(const char *protocol);
 
 /*
  * Applies redirects and the default subset to the target, and sets *resolver to

@@ -5,6 +5,7 @@
 
 #include "common/base/util.h"
 #include "common/entries/ingress.h"
+#include "common/entries/routing.h"
 #include "common/schema/walk.h"
 #include "common/types/limits.h"
 
@@ -43,22 +44,32 @@ ingress_refusal(const struct config_entry *e, const struct entry_listener *l)
 	return NULL;
 }
 
-#define HAS_LIMITS(x)							\
-	((x)->connections != 0 || (x)->pending != 0 ||			\
-	    (x)->concurrent != 0 || (x)->passive != NULL)
+uint64_t
+ingress_max_connections(const struct config_entry *e,
+    const struct entry_ingress *s)
+{
+	return s->connections != 0 || e->defaults == NULL ? s->connections :
+	    e->defaults->connections;
+}
+
+#define LIMITS_REQUESTS(x)						\
+	((x)->pending != 0 || (x)->concurrent != 0 || (x)->passive != NULL)
 
 bool
-ingress_has_limits(const struct config_entry *e)
+ingress_has_ignored_limits(const struct config_entry *e)
 {
-	const struct entry_ingress_vec *services;
+	const struct entry_listener *l;
 
 	for (size_t i = 0; i < e->listeners.n; i++) {
-		services = &e->listeners.item[i].services;
-		for (size_t k = 0; k < services->n; k++)
-			if (HAS_LIMITS(&services->item[k]))
+		l = &e->listeners.item[i];
+		for (size_t k = 0; k < l->services.n; k++)
+			if (LIMITS_REQUESTS(&l->services.item[k]) ||
+			    (config_is_http(str_or(l->protocol, "")) &&
+			    ingress_max_connections(e,
+			    &l->services.item[k]) > 0))
 				return true;
 	}
-	return e->defaults != NULL && HAS_LIMITS(e->defaults);
+	return e->defaults != NULL && LIMITS_REQUESTS(e->defaults);
 }
 
 char *
@@ -74,7 +85,7 @@ ingress_warning(const struct config_entry *e)
 			    (long long)e->listeners.item[i].port, why);
 			return text;
 		}
-	return !ingress_has_limits(e) ? NULL : xstrdup("disco stores this "
-	    "entry, but its proxy does not act on its limits and passive "
-	    "health checks");
+	return !ingress_has_ignored_limits(e) ? NULL : xstrdup("disco stores "
+	    "this entry, but its proxy does not act on passive health checks, "
+	    "or on limits other than MaxConnections for TCP");
 }

@@ -7,11 +7,18 @@
 
 #include "common/types/config_entry.h"
 
+/* The refusal of a routed port; see struct ingress_port. */
+#define INGRESS_TOO_OLD	"its service has a router or a splitter, which needs " \
+			"disco 1.2 for the gateway and its agent"
+
 /* Returns NULL if the entry's listener can be served, or a static reason. */
 const char *ingress_refusal(const struct config_entry *,
     const struct entry_listener *);
-/* Returns true if the entry limits connections or requests. */
-bool ingress_has_limits(const struct config_entry *);
+/* Returns the limit on the connections to one of its services, or 0. */
+uint64_t ingress_max_connections(const struct config_entry *,
+    const struct entry_ingress *);
+/* Returns true if the entry has passive health checks, or limits for HTTP. */
+bool ingress_has_ignored_limits(const struct config_entry *);
 /* Returns NULL, or a sentence on what has no effect.  The caller frees it. */
 char *ingress_warning(const struct config_entry *);
 

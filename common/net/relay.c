@@ -264,8 +264,8 @@ on_eof(struct stream *s, void *arg)
 	struct side	*from = arg;
 
 	(void)s;
-	note_response(from, NULL);
 	from->eof = true;
+	note_response(from, NULL);
 	stream_shutdown(from->other->stream);
 	relay_review(from->relay);
 }
@@ -342,6 +342,12 @@ void
 relay_on_response(struct relay *r, relay_response_fn *fn)
 {
 	r->responded = fn;
+}
+
+bool
+relay_net_ended_first(const struct relay *r)
+{
+	return r->net.eof && !r->local.eof;
 }
 
 void

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "common/entries/routing.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/gate.h"
@@ -84,6 +85,49 @@ engine_conn_admit(struct engine_conn *conn, const char *destination)
 	engine_report(conn->sidecar, "closed a new connection: %s has used up "
 	    "its share of the proxy's %zu connections", caller,
 	    engine->load.max_conns);
+	engine_conn_free(conn);
+	return false;
+}
+
+/* For HTTP, Envoy counts pooled connections, but ours include idle ones. */
+uint64_t
+engine_listener_limit(const struct engine_listener *listener, bool *applies)
+{
+	const struct sidecar *state = &listener->sidecar->state;
+
+	if (listener->upstream != NULL) {
+		*applies = !listener->upstream->is_http;
+		return listener->upstream->max_conns;
+	}
+	*applies = !config_is_http(str_or(state->protocol, ""));
+	return state->max_inbound;
+}
+
+/* As in Envoy, the listeners for one destination share their count. */
+bool
+engine_conn_enter(struct engine_conn *conn, struct engine_listener *listener)
+{
+	struct traffic_cluster	*cluster;
+	uint64_t		 max;
+	bool			 applies;
+
+	if (listener == NULL)
+		return true;
+	cluster = listener->path.cluster;
+	max = engine_listener_limit(listener, &applies);
+	if (!applies || max == 0 || cluster->admitted < max) {
+		conn->admitter = cluster;
+		cluster->admitted++;
+		cluster->refs++;
+		return true;
+	}
+	conn->sidecar->status.failures++;
+	engine_report(conn->sidecar, "closed a new connection to %s, which is "
+	    "at its configured limit of %llu", str_or(cluster->name,
+	    conn->sidecar->state.service), (unsigned long long)max);
+	if (conn->caller != NULL)
+		traffic_count_caller(conn, CALLER_FAILED,
+		    conn->sidecar->status.last_error);
 	engine_conn_free(conn);
 	return false;
 }

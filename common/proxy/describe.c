@@ -8,8 +8,8 @@
 #include <strings.h>
 
 #include "common/base/addr.h"
-#include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/entries/routing.h"
 #include "common/net/socket_file.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
@@ -26,7 +26,6 @@
 #define DEFAULT_SOCKET_MODE "0666"	/* as open as a TCP port is */
 #define OCTAL		8
 #define PROTOCOL_MAX	16
-#define TIMEOUT_MAX_MS	(3600 * 1000)
 
 char *
 literal_address(const char *host, int64_t port)
@@ -62,7 +61,8 @@ timeout_of(const struct json *object, const char *key, int64_t fallback)
 {
 	int64_t ms = number_of(object, key, fallback);
 
-	return (uint64_t)(ms < TIMEOUT_MAX_MS ? ms : TIMEOUT_MAX_MS);
+	return ms < SIDECAR_TIMEOUT_MAX_MS ? (uint64_t)ms :
+	    SIDECAR_TIMEOUT_MAX_MS;
 }
 
 bool
@@ -111,6 +111,18 @@ socket_path_of(const struct json *given, uint64_t *mode)
 		return NULL;
 	xasprintf(&absolute, "%s%s", *path == '/' ? "" : "/", path);
 	return absolute;
+}
+
+/* A registration and the central defaults spell the key differently. */
+static void
+describe_limit(const struct json *config, struct sidecar_upstream *upstream)
+{
+	const struct json *limits = envoy_settings_limits(config);
+
+	upstream->max_conns = (uint64_t)number_of(limits, "max_connections",
+	    number_of(limits, "MaxConnections", 0));
+	upstream->own_protocol = *json_text(config, "protocol") != '\0';
+	upstream->is_http = config_is_http(json_text(config, "protocol"));
 }
 
 static void
@@ -167,6 +179,7 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	    SIDECAR_UPSTREAM_MS);
 	upstream->own_timeout = number_of(config, "connect_timeout_ms", 0) > 0;
 	upstream->prefer_local = sidecar_config_flag(config, "prefer_local");
+	describe_limit(config, upstream);
 }
 
 /* The kernel sends a connection for a wildcard to the loopback address. */
@@ -321,7 +334,7 @@ add_gateway_listener(const struct json *given, struct sidecar *sidecar,
 	const char	*host = json_text(given, "LocalBindAddress");
 	const char	*why = json_text(given, GATEWAY_REFUSAL);
 
-	if (*why == '\0')
+	if (*why == '\0' || sidecar_config_flag(given, GATEWAY_ROUTED))
 		add_upstream(given, sidecar, problems);
 	else
 		xasprintf(VEC_ADD(problems), "the listener on port %lld%s%.64s "
@@ -414,6 +427,8 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	sidecar->target_ms = timeout_of(config, "local_connect_timeout_ms",
 	    SIDECAR_TARGET_MS);
 	sidecar->drain_ms = timeout_of(config, "drain_timeout_ms", 0);
+	sidecar->max_inbound = (uint64_t)number_of(config,
+	    "max_inbound_connections", 0);
 	if (*json_text(config, "protocol") != '\0')
 		sidecar->protocol = xstrndup(json_text(config, "protocol"),
 		    PROTOCOL_MAX);
@@ -446,102 +461,6 @@ sidecar_describe_transparent(const struct node_service *service,
 	sidecar->idle_ms = timeout_of(config, "idle_destination_ms",
 	    SIDECAR_IDLE_MS);
 	json_free(config);
-}
-
-/* ---- targets ---- */
-
-static const struct chain_resolver *
-start_of(const struct chain *chain)
-{
-	for (size_t i = 0; chain != NULL && i < chain->nodes.n; i++)
-		if (strcmp(chain->nodes.item[i].key,
-		    str_or(chain->start, "")) == 0)
-			return chain->nodes.item[i].val.resolver;
-	return NULL;
-}
-
-/* Each upstream can keep other filters, if its chain fails after a change. */
-#define UPSTREAM_FILTER_BYTES	16384
-
-/* Each spelling of a name would need its own copy of the instances. */
-static bool
-has_other_spelling(const struct upstream_target_vec *targets, const char *name)
-{
-	for (size_t i = 0; i < targets->n; i++)
-		if (strcasecmp(targets->item[i].service, name) == 0)
-			return strcmp(targets->item[i].service, name) != 0;
-	return false;
-}
-
-/* Consul's target in a peer has no datacenter, and is left out. */
-static void
-add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
-    const char *id, struct upstream_target_vec *targets)
-{
-	const struct chain_target	*given = NULL;
-	struct upstream_target		*target;
-	size_t				 bytes;
-
-	for (size_t i = 0; i < chain->targets.n && given == NULL; i++)
-		if (strcmp(chain->targets.item[i].key, str_or(id, "")) == 0)
-			given = &chain->targets.item[i].val;
-	if (given == NULL || str_empty(given->service) ||
-	    str_empty(given->datacenter) ||
-	    has_other_spelling(targets, given->service))
-		return;
-	bytes = strlen(str_or(given->selection.filter, ""));
-	for (size_t i = 0; i < targets->n; i++)
-		bytes += strlen(str_or(targets->item[i].filter, ""));
-	if (targets->n > 0 && bytes > UPSTREAM_FILTER_BYTES)
-		return;
-	target = VEC_ADD(targets);
-	target->service = xstrdup(given->service);
-	target->datacenter = xstrdup(strcmp(given->datacenter,
-	    str_or(chain->datacenter, "")) != 0 ? given->datacenter :
-	    str_or(upstream->datacenter, ""));
-	str_set(&target->subset, given->subset);
-	str_set(&target->filter, given->selection.filter);
-	target->only_passing = given->selection.only_passing;
-}
-
-uint64_t
-sidecar_resolve(const struct sidecar_upstream *upstream,
-    const struct chain *chain, struct upstream_target_vec *targets)
-{
-	const struct chain_resolver	*start = start_of(chain);
-	struct upstream_target		*own;
-
-	memset(targets, 0, sizeof(*targets));
-	if (start != NULL)
-		add_target(upstream, chain, start->target, targets);
-	for (size_t i = 0; start != NULL && start->failover != NULL &&
-	    i < start->failover->targets.n &&
-	    targets->n < UPSTREAM_TARGETS_MAX; i++)
-		add_target(upstream, chain, start->failover->targets.item[i],
-		    targets);
-	if (targets->n == 0) {
-		own = VEC_ADD(targets);
-		own->service = xstrdup(str_or(upstream->name, ""));
-		own->datacenter = xstrdup(str_or(upstream->datacenter, ""));
-	}
-	if (upstream->own_timeout)
-		return upstream->connect_ms;
-	if (start == NULL || start->is_default || start->timeout <= 0)
-		return SIDECAR_UPSTREAM_MS;
-	if (start->timeout / NS_PER_MS >= TIMEOUT_MAX_MS)
-		return TIMEOUT_MAX_MS;
-	return (uint64_t)((start->timeout + NS_PER_MS - 1) / NS_PER_MS);
-}
-
-size_t
-sidecar_skipped_targets(const struct chain *chain,
-    const struct upstream_target_vec *targets)
-{
-	const struct chain_resolver *start = start_of(chain);
-
-	if (start == NULL || start->failover == NULL)
-		return 0;
-	return 1 + start->failover->targets.n - targets->n;
 }
 
 /* ---- instances ---- */

@@ -12,6 +12,7 @@
 #define SIDECAR_HANDSHAKE_MS	10000
 #define SIDECAR_TARGET_MS	5000
 #define SIDECAR_UPSTREAM_MS	10000
+#define SIDECAR_TIMEOUT_MAX_MS	3600000
 #define SIDECAR_IDLE_MS		600000
 #define SIDECAR_OUTBOUND_PORT	15001
 #define SIDECAR_EXPOSED_MAX	256
@@ -52,18 +53,6 @@ void sidecar_describe(const struct node_service *, const char *any_address,
  */
 void sidecar_describe_transparent(const struct node_service *, struct sidecar *,
     struct strs *problems);
-
-/*
- * Fills in the targets that a discovery chain gives an upstream, in the order
- * of failover, and returns its connect timeout.  If the chain is NULL or not a
- * resolver, the only target is the upstream's own service.  The caller clears
- * the targets.
- */
-uint64_t sidecar_resolve(const struct sidecar_upstream *, const struct chain *,
-    struct upstream_target_vec *);
-/* Returns how many of the chain's targets sidecar_resolve() has left out. */
-size_t sidecar_skipped_targets(const struct chain *,
-    const struct upstream_target_vec *);
 
 /*
  * Returns NULL if an instance of the target can take connections, or else a

@@ -43,6 +43,7 @@ struct engine_conn {
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
 	struct limit_share	 share;	/* counts in handshakes, then conns */
 	struct traffic_cluster	*cluster;	/* counts the relay, or NULL */
+	struct traffic_cluster	*admitter;	/* counts it for its limit */
 
 	/* Inbound */
 	bool			 denied;
@@ -64,6 +65,8 @@ struct engine_conn {
 	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
 	bool			 connected;	/* the current attempt is */
+	/* Borrows net, if the peer was asked to confirm and does not. */
+	struct stream		*unconfirmed;
 	uint16_t		 source_port;	/* local port; detects loops */
 
 	/* Redirected */
@@ -202,6 +205,13 @@ void engine_conn_begin_handshake(struct engine_conn *,
  * limit refuses, it frees the connection and returns false.
  */
 bool engine_conn_admit(struct engine_conn *, const char *destination);
+/*
+ * Applies the listener's own limit on connections, and returns as above.  It
+ * accepts NULL for a listener that was removed.
+ */
+bool engine_conn_enter(struct engine_conn *, struct engine_listener *);
+/* Returns the listener's limit, or 0.  *applies is false for HTTP. */
+uint64_t engine_listener_limit(const struct engine_listener *, bool *applies);
 /* Starts to copy between the streams, until the connection frees itself. */
 void engine_conn_relay(struct engine_conn *);
 /* The data callback of a stream that is not relayed yet; it consumes nothing. */

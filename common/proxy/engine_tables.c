@@ -178,29 +178,39 @@ tables_clear(struct target_tables *tables)
 		instance_table_unref(tables->of[--tables->n]);
 }
 
-/* Failover must not begin only because the first target is still being read. */
+/*
+ * Connections must not go elsewhere only because the first target of a split is
+ * still being read.
+ */
 static void
 assign(struct engine *engine, struct upstream_target_vec *targets,
     const struct former *former, struct target_tables *tables)
 {
-	bool	any = false;
+	bool	any = false, pending = false;
 	size_t	i;
 
 	for (i = 0; i < targets->n && i < UPSTREAM_TARGETS_MAX; i++) {
 		tables->of[i] = table_for(engine, &targets->item[i], former);
 		any |= tables->of[i] != NULL;
+		pending |= tables->of[i] == NULL && !targets->item[i].failed &&
+		    (i == 0 || targets->item[i].share > 0);
 		sidecar_instances_clear(&targets->item[i].instances);
 	}
 	tables->n = i;
-	if (!any || (tables->of[0] == NULL && !targets->item[0].failed))
+	if (!any || pending)
 		tables_clear(tables);
 }
 
+/* A limit can come from central defaults that have yet to be read again. */
 static void
 restore_targets(struct sidecar_upstream *upstream, const struct former *former)
 {
 	struct upstream_target *target;
 
+	if (upstream->max_conns == 0)
+		upstream->max_conns = former->upstream->max_conns;
+	if (!upstream->own_protocol)
+		upstream->is_http = former->upstream->is_http;
 	upstream_targets_clear(&upstream->targets);
 	for (size_t i = 0; i < former->tables->n; i++) {
 		target = VEC_ADD(&upstream->targets);

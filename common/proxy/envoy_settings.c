@@ -50,9 +50,10 @@ is_only_for_envoy(const char *key)
 {
 	static const char *const names[] = {
 		"balance_inbound_connections", "balance_outbound_connections",
-		"limits", "local_idle_timeout_ms", "local_request_timeout_ms",
-		"max_inbound_connections", "passive_health_check",
-		"xds_fetch_timeout_ms"
+		"local_idle_timeout_ms", "local_request_timeout_ms",
+		"max_concurrent_requests", "MaxConcurrentRequests",
+		"max_pending_requests", "MaxPendingRequests",
+		"passive_health_check", "xds_fetch_timeout_ms"
 	};
 
 	for (size_t i = 0; i < NELEM(names); i++)
@@ -72,6 +73,16 @@ find_ignored(const struct json *config, struct sidecar *sidecar)
 		if (j->key != NULL && is_only_for_envoy(j->key) &&
 		    (j->truth || j->child != NULL || !str_empty(j->str)))
 			add_ignored(sidecar, j->key);
+}
+
+/* HCL has a list of one object where a block was written. */
+const struct json *
+envoy_settings_limits(const struct json *config)
+{
+	const struct json *limits = json_get(config, "limits");
+
+	return limits != NULL && limits->type == JSON_ARRAY ? limits->child :
+	    limits;
 }
 
 /* ---- metrics ---- */
@@ -156,8 +167,11 @@ envoy_settings_describe(const struct proxy_config *proxy,
 		add_ignored(sidecar, "access_logs");
 	find_ignored(config, sidecar);
 	for (const struct json *u = upstreams != NULL ? upstreams->child : NULL;
-	    u != NULL; u = u->next)
+	    u != NULL; u = u->next) {
 		find_ignored(json_get(u, "Config"), sidecar);
+		find_ignored(envoy_settings_limits(json_get(u, "Config")),
+		    sidecar);
+	}
 	json_free(upstreams);
 }
 

@@ -20,6 +20,8 @@
  */
 void envoy_settings_describe(const struct proxy_config *,
     const struct json *config, struct sidecar *);
+/* Returns the object "limits" of an upstream's Config, or NULL. */
+const struct json *envoy_settings_limits(const struct json *config);
 /* Applies an address, which may be NULL, if the proxy's Config lacks the key. */
 void envoy_settings_default_metrics(const struct proxy_config *,
     const char *address, struct sidecar *);

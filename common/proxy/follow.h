@@ -30,7 +30,7 @@ enum feed_kind {
 	FEED_ROOTS,
 	FEED_LEAF,		/* the certificate of the named service */
 	FEED_INTENTIONS,	/* those that match it as their destination */
-	FEED_CHAIN,		/* the discovery chain of one, for TCP */
+	FEED_CHAIN,		/* the discovery chain of one */
 	FEED_SERVICE,		/* the proxies and native instances of one */
 	FEED_PROTOCOL,		/* the chain of one, only for its protocol */
 	FEED_QUERY,		/* instances of a prepared query; never blocks */
@@ -56,6 +56,7 @@ struct feed_request {
 	uint64_t	 wait_ms;	/* to block at the servers */
 	bool		 allow_stale;
 	bool		 consistent;
+	bool		 only_tcp;	/* no routers and splitters */
 };
 
 struct follower_ops {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/entries/routing.h"
 #include "common/pki/x509.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
@@ -266,9 +267,15 @@ set_protocol(struct source *source, const char *protocol)
 void
 feed_chain(struct feed *feed, const struct chain_response *response)
 {
+	/* Only a service that speaks HTTP has a router or a splitter. */
+	const bool is_http = feed->request.only_tcp ||
+	    config_is_http(str_or(response->chain.protocol, ""));
+
+	feed->request.only_tcp = false;
 	if (!feed_accept(feed, response->index, response->history_id))
 		return;
 	feed->chainless = false;
+	feed->source->resolved.is_http = is_http;
 	if (feed->request.kind == FEED_PROTOCOL)
 		set_protocol(feed->source, response->chain.protocol);
 	else
@@ -397,12 +404,21 @@ feed_failed(struct feed *feed, const char *error)
 {
 	char *problem;
 
+	/* Servers and agents before 1.2 give only the resolver of that. */
+	if (feed->request.kind == FEED_CHAIN && !feed->request.only_tcp &&
+	    err_is_chain_only_for_tcp(error)) {
+		feed->request.only_tcp = true;
+		feed->running = false;
+		ev_timer_set(feed->timer, 0);
+		return;
+	}
+	feed->request.only_tcp = false;
 	if (feed->timer != NULL) {
 		feed->denied = err_is_denial(error);
 		query_loop_failed(&feed->loop);
 		feed_repeat(feed);
 	}
-	/* The sidecar works without it, and a service with a router has none. */
+	/* The sidecar works without it. */
 	if (feed->request.kind == FEED_PROTOCOL)
 		return;
 	if (feed->request.kind == FEED_CHAIN)

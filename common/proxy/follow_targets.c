@@ -6,8 +6,8 @@
 
 #include "common/base/util.h"
 #include "common/model/owner.h"
-#include "common/proxy/describe.h"
 #include "common/proxy/follow_int.h"
+#include "common/proxy/targets.h"
 
 /* Replaces a chain feed's share.  Returns how many of the targets fit. */
 static size_t
@@ -52,6 +52,8 @@ replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
 
 	follower_mark_changed(f);
 	if (same_targets(&old, new)) {
+		for (size_t i = 0; i < old.n; i++)
+			old.item[i].share = new->item[i].share;
 		upstream_targets_clear(new);
 		return;
 	}
@@ -81,6 +83,8 @@ feed_on_resolved(void *arg)
 		    &resolved->targets.item[i]);
 	if (!feed->upstream->own_timeout)
 		feed->upstream->connect_ms = resolved->connect_ms;
+	if (!feed->upstream->own_protocol)
+		feed->upstream->is_http = resolved->is_http;
 	skipped = feed_origin(feed)->skipped + resolved->targets.n - n;
 	if (skipped > 0 && skipped != feed->skipped)
 		feed_log(feed, LOG_L_WARN, "the upstream %s skips %zu of its "

@@ -92,6 +92,9 @@ set_service(struct follower *f, struct destination *d, const char *service)
 			continue;
 		d->upstream.own_timeout = listed->own_timeout;
 		d->upstream.connect_ms = listed->connect_ms;
+		d->upstream.max_conns = listed->max_conns;
+		d->upstream.is_http = listed->is_http;
+		d->upstream.own_protocol = listed->own_protocol;
 		d->upstream.prefer_local = listed->prefer_local;
 	}
 	follower_add_feed(f, FEED_CHAIN, &d->upstream, NULL);

@@ -15,10 +15,18 @@
 #define HOSTS_MAX	8	/* Each listener takes a socket on each. */
 #define HOST_BYTES_MAX	64	/* No IP address is longer. */
 
+#define GATEWAY_CONFIG(F, T)						\
+	F(T, STR, , protocol, "protocol", S_OPT, NULL)			\
+	F(T, STRUCT, entry_limits, limits, "limits", 0, NULL)
+SCHEMA_DECLARE(gateway_config, GATEWAY_CONFIG)
+SCHEMA_DEFINE(gateway_config, GATEWAY_CONFIG)
+
 #define GATEWAY_UPSTREAM(F, T)						\
 	F(T, STR, , service, "DestinationName", 0, NULL)		\
 	F(T, STR, , host, "LocalBindAddress", 0, NULL)			\
 	F(T, INT, , port, "LocalBindPort", 0, NULL)			\
+	F(T, PTR, gateway_config, config, "Config", S_OPT, NULL)	\
+	F(T, BOOL, , routed, GATEWAY_ROUTED, S_OPT, NULL)		\
 	F(T, STR, , refusal, GATEWAY_REFUSAL, S_OPT, NULL)
 SCHEMA_DECLARE(gateway_upstream, GATEWAY_UPSTREAM)
 SCHEMA_DEFINE(gateway_upstream, GATEWAY_UPSTREAM)
@@ -111,10 +119,16 @@ static void
 put_upstream(struct encoder *x, const struct ingress_port *port,
     const char *host, const char *refusal)
 {
-	const struct gateway_upstream upstream = {
+	struct gateway_config		 config = {
+		.protocol = port->protocol,
+		.limits.connections = port->max_conns
+	};
+	const struct gateway_upstream	 upstream = {
 		.service = port->service, .port = port->port,
 		.host = (char *)(uintptr_t)host,
-		.refusal = (char *)(uintptr_t)refusal
+		.config = port->max_conns > 0 ? &config : NULL,
+		.routed = port->routed && refusal == NULL,
+		.refusal = (char *)(uintptr_t)str_or(refusal, port->refusal)
 	};
 
 	schema_encode(&gateway_upstream_schema, &upstream, &x->items);
@@ -139,7 +153,7 @@ put_on_host(struct encoder *x, const struct ingress_port *port,
 static void
 put_port(struct encoder *x, const struct ingress_port *port)
 {
-	if (!str_empty(port->refusal))
+	if (!str_empty(port->refusal) && !port->routed)
 		put_upstream(x, port, NULL, port->refusal);
 	else if (x->hosts.n == 0)
 		put_upstream(x, port, NULL, "the gateway has "

@@ -11,6 +11,8 @@
 
 /* An upstream with this member is not served.  Its value is the reason. */
 #define GATEWAY_REFUSAL		"Refusal"
+/* With this one, that is only for older versions; see struct ingress_port. */
+#define GATEWAY_ROUTED		"Routed"
 
 /* These keys of a gateway's Config select its addresses, as for Envoy. */
 #define GATEWAY_NO_DEFAULT_BIND	"envoy_gateway_no_default_bind"

@@ -96,6 +96,8 @@ on_target_connected(struct stream *stream, void *arg)
 	conn->sidecar->status.inbound++;
 	engine_path_passed(listener_of(conn), PATH_CONNECT,
 	    str_or(conn->sidecar->state.target, ""));
+	if (mtls_confirms(conn->net))
+		stream_write(conn->net, &(uint8_t){ MTLS_CONFIRMATION }, 1);
 	engine_conn_relay(conn);
 	traffic_begin(conn, listener_of(conn));
 	traffic_count_caller(conn, CALLER_CONNECTED, NULL);
@@ -135,7 +137,8 @@ on_secured(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
-	if (!engine_conn_admit(conn, state->service))
+	if (!engine_conn_admit(conn, state->service) ||
+	    !engine_conn_enter(conn, listener_of(conn)))
 		return;
 	if (listener_of(conn) != NULL)
 		listener_of(conn)->path.status.attempts++;
@@ -194,6 +197,7 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
+	mtls_offer_confirmation(conn->net);
 	if (strcasecmp(protocol, "grpc") == 0 ||
 	    strcasecmp(protocol, "http2") == 0)
 		mtls_select_http2(conn->net);

@@ -27,6 +27,7 @@
 	"-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1"
 #define HANDSHAKE_MAX	65536	/* bytes, of all the peer's messages */
 #define SESSION_S	600	/* for which a full handshake can be resumed */
+#define CONFIRMATION_EXTENSION	0xffd1	/* in the range for private use */
 #define URI_MAX		1024
 #define ERROR_MAX	200
 
@@ -54,7 +55,7 @@ struct session {
 	int			 fd;
 	bool			 owes_ticket, has_ticket;
 	bool			 finished;	/* close_notify is made */
-	bool			 was_probe;
+	bool			 was_probe, was_denied, confirms;
 	char			 error[ERROR_MAX];	/* empty: none */
 };
 
@@ -326,7 +327,8 @@ record_alert(struct session *s)
 {
 	gnutls_alert_description_t alert = gnutls_alert_get(s->tls);
 
-	if (s->peer != 0 && alert == GNUTLS_A_BAD_CERTIFICATE)
+	s->was_denied = s->peer != 0 && alert == GNUTLS_A_BAD_CERTIFICATE;
+	if (s->was_denied)
 		snprintf(s->error, sizeof(s->error), "the peer refused this "
 		    "caller, usually because of an intention (TLS alert %d)",
 		    (int)alert);
@@ -553,6 +555,54 @@ mtls_select_http2(struct stream *stream)
 	const gnutls_datum_t	 h2 = datum_of("h2");
 
 	(void)gnutls_alpn_set_protocols(s->tls, &h2, 1, 0);
+}
+
+static int
+on_confirmation_offer(gnutls_session_t tls, const unsigned char *p, size_t len)
+{
+	struct session *s = gnutls_session_get_ptr(tls);
+
+	(void)p;
+	(void)len;
+	s->confirms = true;
+	return 0;
+}
+
+/* The extension is empty.  A server sends it only if the client has. */
+static int
+put_confirmation_offer(gnutls_session_t tls, gnutls_buffer_t data)
+{
+	(void)tls;
+	(void)data;
+	return GNUTLS_E_INT_RET_0;
+}
+
+void
+mtls_offer_confirmation(struct stream *stream)
+{
+	const struct session *s = stream_layer(stream);
+
+	(void)gnutls_session_ext_register(s->tls, "confirmation",
+	    CONFIRMATION_EXTENSION, GNUTLS_EXT_TLS, on_confirmation_offer,
+	    put_confirmation_offer, NULL, NULL, NULL, GNUTLS_EXT_FLAG_TLS |
+	    GNUTLS_EXT_FLAG_CLIENT_HELLO | GNUTLS_EXT_FLAG_EE |
+	    GNUTLS_EXT_FLAG_TLS12_SERVER_HELLO);
+}
+
+bool
+mtls_confirms(struct stream *stream)
+{
+	const struct session *s = stream_layer(stream);
+
+	return s->confirms;
+}
+
+bool
+mtls_was_denied(struct stream *stream)
+{
+	const struct session *s = stream_layer(stream);
+
+	return s->was_denied;
 }
 
 /* Two peers with the same hash cost only a full or a failed handshake. */

@@ -53,6 +53,18 @@ void mtls_connect(struct stream *, struct mtls_keys *, const char *sni,
  */
 void mtls_select_http2(struct stream *);
 
+/*
+ * Call this after mtls_accept() or mtls_connect() to offer a private extension
+ * of TLS, which other programs ignore.  If both sides offer it, the server
+ * begins its data with this byte, once it has reached its application.
+ */
+#define MTLS_CONFIRMATION	1
+void mtls_offer_confirmation(struct stream *);
+/* Returns true after the handshake if both sides have offered that. */
+bool mtls_confirms(struct stream *);
+/* Returns true if the peer has refused this side's certificate. */
+bool mtls_was_denied(struct stream *);
+
 /* Starts the handshake of an HTTP/2 server.  It does not resume sessions. */
 void mtls_serve_h2(struct stream *, struct mtls_keys *, stream_fn *secured);
 

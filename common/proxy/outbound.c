@@ -1,7 +1,9 @@
 /*
  * Outbound connections of the proxy engine.  Nothing is read from the
  * application until an instance has proved its identity, so another instance
- * can be tried after any failure before that.
+ * can be tried after any failure before that.  If there is another, the
+ * instance is also asked to confirm that it has reached its application, which
+ * costs a round trip.  Envoy, Consul and disco before 1.2 do not confirm.
  *
  * The choice of an instance reads the whole list, and a service decides how long
  * its lists are.  Each attempt therefore waits for its service's turn in the
@@ -19,6 +21,11 @@
 #define ATTEMPTS_MAX	5
 /* A later reset ends a connection that was idle, and is no refusal. */
 #define REFUSAL_MS	10000
+/* Consul and Envoy report a dead application with an orderly end this soon. */
+#define HANGUP_MS	1000
+
+static void fail_attempt(struct engine_conn *, enum path_stage, const char *);
+static size_t count_instances(const struct engine_listener *);
 
 /* Returns NULL if the upstream was removed after the connection began. */
 static struct engine_listener *
@@ -52,39 +59,105 @@ record_failed_instance(struct engine_conn *conn)
 	str_set(&listener->path.status.error_node, conn->instance.node);
 }
 
+/*
+ * Returns true if a peer that does not confirm seems to have no application.
+ * A denial is no failure of the instance, and so must not start a failover.
+ */
+static bool
+seems_dead(const struct engine_conn *conn, const char *error, uint64_t age_ms)
+{
+	if (conn->unconfirmed == NULL || mtls_was_denied(conn->unconfirmed))
+		return false;
+	return error != NULL ? age_ms < REFUSAL_MS :
+	    age_ms < HANGUP_MS && relay_net_ended_first(conn->relay);
+}
+
+static void
+record_refusal(struct engine_conn *conn, const char *error)
+{
+	engine_path_failed(listener_of(conn), PATH_RESPONSE,
+	    conn->instance.address, "%s at %s on %s ended the connection "
+	    "without a response: %s", conn->service, conn->peer,
+	    str_or(conn->instance.node, "?"), error);
+	record_failed_instance(conn);
+}
+
 /* A denial and a failure to reach the application come after the handshake. */
 static void
 on_response(const char *error, void *arg)
 {
 	struct engine_conn	*conn = arg;
+	struct engine_listener	*listener = listener_of(conn);
 	uint64_t		 now = ev_now(conn->sidecar->engine->ev);
 
+	if (listener != NULL && seems_dead(conn, error, now - conn->secured_ms))
+		balance_avoid(&listener->balance, conn->instance.address, now);
 	if (error == NULL)
-		engine_path_passed(listener_of(conn), PATH_RESPONSE,
+		engine_path_passed(listener, PATH_RESPONSE,
 		    conn->instance.address);
-	else if (now - conn->secured_ms < REFUSAL_MS) {
-		engine_path_failed(listener_of(conn), PATH_RESPONSE,
-		    conn->instance.address, "%s at %s on %s ended the "
-		    "connection without a response: %s", conn->service,
-		    conn->peer, str_or(conn->instance.node, "?"), error);
-		record_failed_instance(conn);
-	}
+	else if (now - conn->secured_ms < REFUSAL_MS)
+		record_refusal(conn, error);
 }
 
 static void
-on_secured(struct stream *stream, void *arg)
+begin_relay(struct engine_conn *conn)
+{
+	conn->sidecar->status.outbound++;
+	conn->secured_ms = ev_now(conn->sidecar->engine->ev);
+	engine_conn_relay(conn);
+	traffic_begin(conn, listener_of(conn));
+	relay_on_response(conn->relay, on_response);
+}
+
+/* The relay gets the bytes that follow the confirmation. */
+static size_t
+on_confirmation(struct stream *stream, const uint8_t *p, size_t n, void *arg)
 {
 	struct engine_conn *conn = arg;
 
 	(void)stream;
+	(void)n;
+	if (*p == MTLS_CONFIRMATION)
+		begin_relay(conn);
+	else
+		fail_attempt(conn, PATH_RESPONSE, "invalid confirmation");
+	return 1;
+}
+
+static void
+on_no_confirmation(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	if (!mtls_was_denied(stream)) {
+		fail_attempt(conn, PATH_RESPONSE, "its sidecar did not reach "
+		    "the application, or is at its limit");
+		return;
+	}
+	record_refusal(conn, str_or(why, "closed"));
+	engine_conn_free(conn);
+}
+
+/* The peer has its own deadline for connecting to its application. */
+static void
+on_secured(struct stream *stream, void *arg)
+{
+	static const struct stream_ops	 ops = {
+		.data = on_confirmation, .closed = on_no_confirmation
+	};
+	struct engine_conn		*conn = arg;
+
 	engine_end_dial(conn);
-	conn->sidecar->status.outbound++;
-	conn->secured_ms = ev_now(conn->sidecar->engine->ev);
 	engine_path_passed(listener_of(conn), PATH_HANDSHAKE,
 	    conn->instance.address);
-	engine_conn_relay(conn);
-	traffic_begin(conn, listener_of(conn));
-	relay_on_response(conn->relay, on_response);
+	if (!mtls_confirms(stream)) {
+		begin_relay(conn);
+		return;
+	}
+	conn->unconfirmed = NULL;
+	stream_deadline(stream, 0);
+	stream_keep_alive(stream);
+	stream_set_ops(stream, &ops, conn);
 }
 
 static void
@@ -108,6 +181,10 @@ on_connected(struct stream *stream, void *arg)
 	    str_or(sidecar->state.trust_domain, ""));
 	stream_deadline(stream, conn->timeout_ms);
 	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
+	if (conn->attempts < ATTEMPTS_MAX && count_instances(listener) > 1) {
+		mtls_offer_confirmation(stream);
+		conn->unconfirmed = stream;
+	}
 	stream_queue_handshake_for(stream, sidecar->engine->queue,
 	    conn->share.owner);
 	free(sni);
@@ -132,16 +209,40 @@ count_instances(const struct engine_listener *listener)
 	return n;
 }
 
-/* Finds the first target with an instance that is not avoided. */
+/* Finds the first target of a range with an instance that is not avoided. */
 static bool
-find_choice(struct engine_listener *listener, size_t *target)
+find_choice(struct engine_listener *listener, size_t first, size_t end,
+    size_t *target)
 {
-	for (*target = 0; *target < listener->tables->n; (*target)++)
+	for (*target = first; *target < end && *target < listener->tables->n;
+	    (*target)++)
 		if (balance_has_choice(&listener->balance,
 		    instances_of(listener, *target),
 		    ev_now(listener->sidecar->engine->ev)))
 			return true;
 	return false;
+}
+
+/* Draws by share among the splits that have such a target. */
+static bool
+draw_target(struct engine_listener *listener, size_t *target)
+{
+	const struct upstream_target_vec *targets;
+	struct rng	*rng = &listener->sidecar->engine->rng;
+	size_t		 end, choice;
+	double		 share, total = 0;
+
+	targets = &listener->upstream->targets;
+	for (size_t first = 0; first < listener->tables->n; first = end) {
+		end = upstream_split_end(targets, first);
+		if (!find_choice(listener, first, end, &choice))
+			continue;
+		share = (double)targets->item[first].share;
+		if (total == 0 || rng_double(rng) * (total + share) < share)
+			*target = choice;
+		total += share > 0 ? share : 1;
+	}
+	return total > 0;
 }
 
 /*
@@ -151,11 +252,11 @@ find_choice(struct engine_listener *listener, size_t *target)
 static size_t
 pick_target(struct engine_listener *listener, unsigned attempts)
 {
-	size_t target, skip = attempts;
+	size_t target = 0, skip = attempts;
 
-	if (find_choice(listener, &target))
+	if (draw_target(listener, &target))
 		return target;
-	for (target = 0; skip >= instances_of(listener, target)->n;
+	for (; skip >= instances_of(listener, target)->n;
 	    target = (target + 1) % listener->tables->n)
 		skip -= instances_of(listener, target)->n;
 	return target;
@@ -168,7 +269,7 @@ has_untried(const struct engine_conn *conn, struct engine_listener *listener)
 	size_t target;
 
 	return conn->attempts < count_instances(listener) ||
-	    find_choice(listener, &target);
+	    find_choice(listener, 0, listener->tables->n, &target);
 }
 
 static void
@@ -186,7 +287,7 @@ fail_attempt(struct engine_conn *conn, enum path_stage stage, const char *why)
 	    stage == PATH_HANDSHAKE ? " (during the TLS handshake)" : "");
 	record_failed_instance(conn);
 	stream_free(conn->net);
-	conn->net = NULL;
+	conn->net = conn->unconfirmed = NULL;
 	conn->connected = false;
 	if (listener != NULL)
 		balance_avoid(&listener->balance, conn->instance.address,
@@ -384,7 +485,8 @@ engine_outbound_start(struct engine_conn *conn,
     struct engine_listener *listener)
 {
 	str_set(&conn->listen, listener->address);
-	if (!engine_conn_admit(conn, listener->upstream->name))
+	if (!engine_conn_admit(conn, listener->upstream->name) ||
+	    !engine_conn_enter(conn, listener))
 		return;
 	conn->attempt = (struct handshake){
 		.owner = fair_queue_id(conn->share.owner),

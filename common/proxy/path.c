@@ -156,7 +156,11 @@ void
 engine_path_status(const struct engine_listener *listener,
     struct sidecar_path *status)
 {
+	bool		applies;
+	const uint64_t	limit = engine_listener_limit(listener, &applies);
+
 	schema_copy(&sidecar_path_schema, status, &listener->path.status);
+	status->ignored_limit = applies ? 0 : limit;
 	str_set(&status->address, listener->upstream != NULL ?
 	    listener->address : listener->sidecar->state.target);
 	status->empty = !leads_to(listener, NULL);

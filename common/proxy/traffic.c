@@ -104,7 +104,10 @@ traffic_end(struct engine_conn *conn)
 	if (conn->cluster != NULL)
 		conn->cluster->open--;
 	traffic_cluster_unref(conn->cluster);
-	conn->cluster = NULL;
+	if (conn->admitter != NULL)
+		conn->admitter->admitted--;
+	traffic_cluster_unref(conn->admitter);
+	conn->cluster = conn->admitter = NULL;
 }
 
 /* ---- callers ---- */

@@ -18,6 +18,7 @@ struct traffic_cluster {
 	size_t		 refs;
 	uint64_t	 attempts;	/* that have succeeded or failed */
 	uint64_t	 failures, open;
+	uint64_t	 admitted;	/* open, or still connecting */
 	uint64_t	 none_healthy;	/* connections without an attempt */
 	uint64_t	 received, sent;	/* bytes */
 

@@ -1,7 +1,7 @@
 /*
  * The table of features that a move cannot carry.  See adopt_features.h.
  *
- * Each record of a snapshot shows some signs, such as "entry:service-router"
+ * Each record of a snapshot shows some signs, such as "entry:api-gateway"
  * for a configuration entry, "service:mesh-gateway" for the kind of a service
  * and "check:os_service" for the type of a check.  A feature lists its signs.
  */
@@ -13,6 +13,7 @@
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
 #include "common/entries/ingress.h"
+#include "common/entries/routing.h"
 #include "common/model/external.h"
 #include "common/model/vault_options.h"
 #include "common/query/scope.h"
@@ -71,9 +72,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	    ingress_advice, NULL, "ingress-gateways" },
 	{ "Ingress listeners with TLS or HTTP routing", "They stay closed.",
 	    { "ingress listener" }, NULL, NULL, "ingress-listeners" },
-	{ "HTTP routing", "Routes and splits have no effect.",
-	    { "entry:service-router", "entry:service-splitter",
-	    "entry:http-route", "entry:tcp-route" }, NULL, NULL,
+	{ "HTTP routing", "Routes that read or change requests have no effect.",
+	    { "HTTP route", "entry:http-route", "entry:tcp-route" }, NULL, NULL,
 	    "http-routing" },
 	{ "Transparent proxies", "They need disco's proxy instead of Envoy.",
 	    { "mode:transparent" }, NULL, NULL, "transparent-proxies" },
@@ -224,6 +224,8 @@ count_entry(struct tally *t, const struct config_entry *e)
 	for (size_t i = 0; i < e->listeners.n; i++)
 		if (ingress_refusal(e, &e->listeners.item[i]) != NULL)
 			(void)count_sign(t, "ingress listener", NULL);
+	if (routing_needs_http(e))
+		(void)count_sign(t, "HTTP route", NULL);
 	if (config_limits_ignored(e))
 		(void)count_sign(t, "Envoy setting", NULL);
 	if (!count_sign(t, "entry:", e->kind) && !kind->applied)

@@ -1,6 +1,7 @@
 /*
  * Discovery chains: the request and the response of DiscoveryChain.Get.
- * disco's servers return one resolver; Consul's add routers and splitters.
+ * disco's servers return resolvers and at most one splitter.  Consul's also
+ * return routers.
  */
 #ifndef COMMON_TYPES_CHAIN_H
 #define COMMON_TYPES_CHAIN_H
@@ -22,6 +23,8 @@ SCHEMA_DECLARE(chain_overrides, CHAIN_OVERRIDES)
 	F(T, STR, , compile_dc, "EvaluateInDatacenter", 0, NULL)	\
 	/* Consul sends this from 1.11, but it can be empty. */		\
 	F(T, ANY, , compile_partition, "EvaluateInPartition", S_OPT, NULL) \
+	/* Of a router, the caller needs only the catch-all route. */	\
+	F(T, BOOL, , catch_all, "DiscoCatchAll", S_OPT, NULL)		\
 	CHAIN_OVERRIDES(F, T)						\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(chain_request, CHAIN_REQUEST)
@@ -45,11 +48,18 @@ SCHEMA_DECLARE(chain_resolver, CHAIN_RESOLVER)
 	F(T, STR, , next, "NextNode", S_OMIT, NULL)
 SCHEMA_DECLARE(chain_route, CHAIN_ROUTE)
 
+/* The weight is in percent. */
+#define CHAIN_SPLIT(F, T)						\
+	LATER_FIELD(F, T, ANY, definition, "Definition")		\
+	F(T, DOUBLE, , weight, "Weight", S_OMIT, NULL)			\
+	F(T, STR, , next, "NextNode", S_OMIT, NULL)
+SCHEMA_DECLARE(chain_split, CHAIN_SPLIT)
+
 #define CHAIN_NODE(F, T)						\
 	F(T, STR, , type, "Type", 0, NULL)				\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, LIST, chain_route, routes, "Routes", S_OMIT, NULL)		\
-	F(T, ANY, , splits, "Splits", S_OMIT, NULL)			\
+	F(T, LIST, chain_split, splits, "Splits", S_OMIT, NULL)		\
 	F(T, PTR, chain_resolver, resolver, "Resolver", S_OMIT, NULL)	\
 	F(T, PTR, entry_balancer, balancer, "LoadBalancer", S_OMIT|S_OPT, NULL)
 SCHEMA_DECLARE(chain_node, CHAIN_NODE)

@@ -202,10 +202,17 @@ SCHEMA_DECLARE(entry_ingress, ENTRY_INGRESS)
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_listener, ENTRY_LISTENER)
 
-/* What a gateway does on a port.  Refusal says why it does not listen there. */
+/*
+ * What a gateway does on a port.  Refusal says why it does not listen there.
+ * With Routed, that is only for versions before 1.2, which would ignore the
+ * service's router or splitter.
+ */
 #define INGRESS_PORT(F, T)						\
 	F(T, INT, , port, "Port", 0, NULL)				\
 	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , protocol, "Protocol", S_OPT, NULL)			\
+	F(T, UINT, , max_conns, "MaxConnections", S_OPT, NULL)		\
+	F(T, BOOL, , routed, "Routed", S_OPT, NULL)			\
 	F(T, STR, , refusal, "Refusal", S_OPT, NULL)
 SCHEMA_DECLARE(ingress_port, INGRESS_PORT)
 #define INGRESS_PORTS(F, T)						\

@@ -47,7 +47,8 @@ SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
  * the table with the number Table, or else in Instances.  Neither is set until
  * they have been read, and Failed means that an attempt to do so has failed.
  * In a sidecar's state, the filter's digest FilterID takes the place of Filter.
- * Unusable counts the instances that were left out of Instances.
+ * Unusable counts the instances that were left out of Instances.  A target with
+ * a Share begins a split, and gets that many millionths of the connections.
  */
 #define UPSTREAM_TARGET(F, T)						\
 	F(T, STR, , service, "Service", 0, NULL)			\
@@ -56,6 +57,7 @@ SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
 	F(T, STR, , filter, "Filter", 0, NULL)				\
 	F(T, STR, , filter_id, "FilterID", 0, NULL)			\
 	F(T, BOOL, , only_passing, "OnlyPassing", 0, NULL)		\
+	F(T, UINT, , share, "Share", S_OPT, NULL)			\
 	F(T, BOOL, , failed, "Failed", 0, NULL)				\
 	F(T, UINT, , unusable, "Unusable", S_OPT, NULL)			\
 	F(T, UINT, , table, "Table", 0, NULL)				\
@@ -64,20 +66,24 @@ SCHEMA_DECLARE(upstream_target, UPSTREAM_TARGET)
 
 /* Each target takes a list.  Those after this many are ignored. */
 #define UPSTREAM_TARGETS_MAX	16
+#define SHARE_PER_PERCENT	10000
 
 /* Returns true if both select the same instances. */
 bool upstream_target_same(const struct upstream_target *,
     const struct upstream_target *);
+/* Returns the index after the last target of the split that begins at first. */
+size_t upstream_split_end(const struct upstream_target_vec *, size_t first);
 /* Frees the targets, and leaves the list nil. */
 void upstream_targets_clear(struct upstream_target_vec *);
 
 /*
- * Name is that of a service or a prepared query.  Targets are in the order of
- * failover, and there are none until they are known.  OwnTimeout means that the
- * registration sets the timeout, so that a resolver does not.  For a virtual
+ * Name is that of a service or a prepared query.  Targets are one or more
+ * splits, each in the order of failover, and there are none until they are
+ * known.  OwnTimeout means that the registration sets the timeout, so that a
+ * resolver does not, and OwnProtocol means the same for IsHTTP.  For a virtual
  * upstream, Listen is a virtual address without a port, and Name is empty until
- * the service is known.  Listen can also be the path of a Unix socket, which gets
- * the permissions Mode.
+ * the service is known.  Listen can also be the path of a Unix socket, which
+ * gets the permissions Mode.
  */
 #define SIDECAR_UPSTREAM(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -86,6 +92,9 @@ void upstream_targets_clear(struct upstream_target_vec *);
 	F(T, UINT, , mode, "Mode", S_OPT, NULL)				\
 	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
 	F(T, BOOL, , own_timeout, "OwnTimeout", 0, NULL)		\
+	F(T, UINT, , max_conns, "MaxConnections", S_OPT, NULL)		\
+	F(T, BOOL, , is_http, "IsHTTP", S_OPT, NULL)			\
+	F(T, BOOL, , own_protocol, "OwnProtocol", S_OPT, NULL)		\
 	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
 	F(T, BOOL, , is_virtual, "IsVirtual", S_OPT, NULL)		\
 	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
@@ -138,6 +147,7 @@ enum sidecar_phase {
 	F(T, UINT, , phase, "Phase", S_OPT, NULL)			\
 	/* If the registration has none, the follower reads it. */	\
 	F(T, STR, , protocol, "Protocol", S_OPT, NULL)			\
+	F(T, UINT, , max_inbound, "MaxInbound", S_OPT, NULL)		\
 	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
 	F(T, LIST, sidecar_exposed, exposed, "Exposed", S_OPT, NULL)	\
 	/* It may create Unix sockets in a directory that is open to all. */ \
@@ -236,6 +246,7 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
  * that the cause of LastError persists, and Empty that there is no healthy
  * instance.  Broken means that no connection has worked since that error.
  * ErrorService and ErrorNode are those of the instance that it names, if any.
+ * IgnoredLimit is a limit on connections that does not apply, because of HTTP.
  */
 #define SIDECAR_PATH(F, T)						\
 	F(T, STR, , upstream, "Upstream", 0, NULL)			\
@@ -246,6 +257,7 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
 	F(T, BOOL, , failing, "Failing", 0, NULL)			\
 	F(T, BOOL, , broken, "Broken", 0, NULL)				\
 	F(T, BOOL, , empty, "Empty", 0, NULL)				\
+	F(T, UINT, , ignored_limit, "IgnoredLimit", S_OPT|S_OMIT, NULL)	\
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
 	F(T, STR, , error_service, "ErrorService", S_OPT|S_OMIT, NULL)	\
 	F(T, STR, , error_node, "ErrorNode", S_OPT|S_OMIT, NULL)	\

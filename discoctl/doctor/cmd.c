@@ -188,6 +188,7 @@ add_own_findings(struct ctl *c, struct condition_report *r)
 	check_host(c, self.json, r);
 	refusals_report(c, r);
 	inquire_intentions(c, r);
+	inquire_routes(c, r);
 	inquire_primaries(c, self.json, r);
 	failing_report(c, self.json, r);
 	removed_report(c, self.json, r);

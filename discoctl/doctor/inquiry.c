@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/entries/config_entry.h"
 #include "discoctl/doctor/inquiry.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/mesh.h"
@@ -40,7 +41,7 @@ check_sidecar(struct ctl *c, const struct sidecar_status *s, size_t limit,
 {
 	const struct sidecar_path	*path;
 	const char			*service = str_or(s->service, "");
-	char				*denial;
+	char				*denial, *target = NULL;
 	size_t				 n = 0;
 
 	for (size_t i = 0; i < s->paths.n && n < limit; i++) {
@@ -49,16 +50,16 @@ check_sidecar(struct ctl *c, const struct sidecar_status *s, size_t limit,
 			continue;
 		n++;
 		denial = why_mesh_denial(c, service, path->upstream,
-		    path->datacenter);
+		    path->datacenter, &target);
 		if (denial == NULL)
 			continue;
 		conditions_add(r, CONDITION_UPSTREAM_DENIED, service, "%s",
 		    denial);
 		conditions_advise(r, "To allow it, run on a server: discoctl "
-		    "intention create -replace -allow {} {2}", service,
-		    path->upstream);
+		    "intention create -replace -allow {} {2}", service, target);
 		free(denial);
 	}
+	free(target);
 	return n;
 }
 
@@ -78,6 +79,38 @@ inquire_intentions(struct ctl *c, struct condition_report *r)
 		schema_clear(&sidecar_status_schema, &s);
 	}
 	answer_free(&all);
+}
+
+static void
+check_routes(struct ctl *c, const char *path, struct condition_report *r)
+{
+	struct answer	 all;
+	char		*name, *warning;
+	size_t		 found = 0;
+
+	if (!get(c, path, &all))
+		return;
+	for (struct json *j = all.json->child;
+	    j != NULL && found < CONDITION_SHOWN_MAX; j = j->next) {
+		name = xstrdup(text_of(j, "Name"));
+		if ((warning = why_mesh_routing(j)) != NULL) {
+			conditions_add(r, CONDITION_ROUTE_NEEDS_HTTP, name,
+			    "%s", warning);
+			found++;
+		}
+		free(warning);
+		free(name);
+	}
+	answer_free(&all);
+}
+
+void
+inquire_routes(struct ctl *c, struct condition_report *r)
+{
+	if (conditions_show_outage(r))
+		return;
+	check_routes(c, "/v1/config/" KIND_ROUTER "?stale", r);
+	check_routes(c, "/v1/config/" KIND_SPLITTER "?stale", r);
 }
 
 /* A datacenter that does not replicate ACLs is its own primary. */

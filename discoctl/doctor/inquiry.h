@@ -10,6 +10,8 @@
 
 /* Adds upstream-denied for each failing upstream that the intentions deny. */
 void inquire_intentions(struct ctl *, struct condition_report *);
+/* Adds route-needs-http for routers and splitters. */
+void inquire_routes(struct ctl *, struct condition_report *);
 /* Adds primary-differs.  self is the response of /v1/agent/self. */
 void inquire_primaries(struct ctl *, const struct json *self,
     struct condition_report *);

@@ -66,10 +66,9 @@ path_of(const struct feed_request *request)
 		[FEED_LEAF] = { "/v1/agent/connect/ca/leaf/", "" },
 		[FEED_INTENTIONS] = {
 		    "/v1/connect/intentions/match?by=destination&name=", "" },
-		[FEED_CHAIN] = {
-		    "/v1/discovery-chain/", "?override-protocol=tcp" },
+		[FEED_CHAIN] = { "/v1/discovery-chain/", "?catch-all" },
 		[FEED_SERVICE] = { "/v1/health/connect/", "" },
-		[FEED_PROTOCOL] = { "/v1/discovery-chain/", "" },
+		[FEED_PROTOCOL] = { "/v1/discovery-chain/", "?catch-all" },
 		[FEED_QUERY] = { "/v1/query/", "/execute?connect=true" },
 		[FEED_POLICY] = { VIRTUAL_PATH "?source=", "" },
 		[FEED_ADDRESS] = { VIRTUAL_PATH "?address=", "" }
@@ -83,6 +82,8 @@ path_of(const struct feed_request *request)
 	if (!str_empty(request->datacenter))
 		add_param(&path, request->kind == FEED_CHAIN ? "compile-dc" :
 		    "dc", request->datacenter);
+	if (request->only_tcp)
+		add_param(&path, "override-protocol", "tcp");
 	if (request->target != NULL && !str_empty(request->target->filter))
 		add_param(&path, "filter", request->target->filter);
 	if (request->kind == FEED_ADDRESS && !str_empty(request->caller))

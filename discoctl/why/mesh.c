@@ -16,8 +16,11 @@
 #include "common/base/log.h"
 #include "common/base/shell_word.h"
 #include "common/base/util.h"
+#include "common/entries/config_entry.h"
 #include "common/entries/intention.h"
+#include "common/entries/routing.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/targets.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 #include "discoctl/lib/mesh.h"
@@ -36,6 +39,7 @@ struct diagnosis {
 	char		*listen;	/* its local address; NULL: none */
 	char		*sidecar;	/* the ID of the one that has it */
 	struct strs	 others;	/* the source's other upstreams */
+	bool		 has_router;	/* the destination does */
 	bool		 has_source;	/* a sidecar of it has reported */
 	/* The source has a transparent sidecar on this node. */
 	bool		 transparent;
@@ -69,15 +73,23 @@ note(struct diagnosis *d, enum weight weight, const char *fmt, ...)
 	free(text);
 }
 
+/* Sets *match to the intention that decides, or to NULL. */
+static bool
+is_allowed(const struct diagnosis *d, const struct mesh_result *result,
+    const struct intention **match)
+{
+	*match = intention_for_source(&result->intentions.intentions,
+	    d->source);
+	return *match != NULL ? intention_allows(*match) :
+	    result->default_allow;
+}
+
 static void
 check_intentions(struct diagnosis *d, const struct mesh_result *result)
 {
 	const struct intention	*match;
-	bool			 allowed;
+	const bool		 allowed = is_allowed(d, result, &match);
 
-	match = intention_for_source(&result->intentions.intentions, d->source);
-	allowed = match != NULL ? intention_allows(match) :
-	    result->default_allow;
 	if (match == NULL)
 		note(d, allowed ? REMARK : OBSTACLE, "No intention matches, "
 		    "and the default policy is to %s.",
@@ -236,6 +248,21 @@ check_outbound(struct diagnosis *d, const struct sidecar_status *s)
 }
 
 static void
+check_limits(struct diagnosis *d, const struct sidecar_status *s)
+{
+	const struct sidecar_path *path;
+
+	for (size_t i = 0; i < s->paths.n; i++) {
+		path = &s->paths.item[i];
+		if (path->ignored_limit > 0)
+			note(d, REMARK, "%s: the limit of %llu connections to "
+			    "%s does not apply to HTTP", str_or(s->id, ""),
+			    (unsigned long long)path->ignored_limit,
+			    str_or(path->upstream, "its application"));
+	}
+}
+
+static void
 check_inbound(struct diagnosis *d, const struct sidecar_status *s)
 {
 	const struct sidecar_caller	*caller;
@@ -287,6 +314,7 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 		note(d, REMARK, "%s: %s", id, s->problems.item[i]);
 	for (i = 0; i < s->notices.n; i++)
 		note(d, REMARK, "%s: %s", id, s->notices.item[i]);
+	check_limits(d, s);
 	if (is_source) {
 		check_upstreams(d, s);
 		check_outbound(d, s);
@@ -658,7 +686,7 @@ read_targets(struct ctl *c, struct diagnosis *d,
 	const struct sidecar_upstream	 upstream = {
 		.name = (char *)d->destination, .datacenter = d->datacenter
 	};
-	const struct feed_request	 request = {
+	struct feed_request		 request = {
 		.kind = FEED_CHAIN, .name = d->destination,
 		.datacenter = d->datacenter
 	};
@@ -666,6 +694,13 @@ read_targets(struct ctl *c, struct diagnosis *d,
 	char				*error = NULL;
 
 	mesh_read(c, &request, &result);
+	if ((request.only_tcp = err_is_chain_only_for_tcp(result.error))) {
+		note(d, REMARK, "The router or splitter of %s has no effect "
+		    "until this agent and the servers run disco 1.2.",
+		    d->destination);
+		mesh_result_clear(&result);
+		mesh_read(c, &request, &result);
+	}
 	(void)sidecar_resolve(&upstream, result.error == NULL ?
 	    &result.chain.chain : NULL, targets);
 	if (err_is_no_chain(result.error))
@@ -695,25 +730,115 @@ read_instances(struct ctl *c, const struct upstream_target *target,
 	return false;
 }
 
-/* Chooses the first target that is usable, or else the first, and reads it. */
+static void
+read_intentions(struct ctl *c, const struct upstream_target *target,
+    struct mesh_result *intentions)
+{
+	const struct feed_request request = {
+		.kind = FEED_INTENTIONS, .name = target->service,
+		.datacenter = target->datacenter
+	};
+
+	mesh_read(c, &request, intentions);
+}
+
+static bool
+is_denied(struct ctl *c, const struct diagnosis *d,
+    const struct upstream_target *target)
+{
+	const struct intention	*match;
+	struct mesh_result	 intentions;
+	bool			 denied;
+
+	read_intentions(c, target, &intentions);
+	denied = intentions.error == NULL &&
+	    !is_allowed(d, &intentions, &match);
+	mesh_result_clear(&intentions);
+	return denied;
+}
+
+/* Returns the first usable target of the split that begins there, or NULL. */
+static const struct upstream_target *
+find_usable(struct ctl *c, struct diagnosis *d,
+    const struct upstream_target_vec *targets, size_t first)
+{
+	struct mesh_result	 instances;
+	char			*name;
+	bool			 usable;
+
+	for (size_t i = first; i < upstream_split_end(targets, first); i++) {
+		usable = read_instances(c, &targets->item[i], &instances);
+		name = name_of(&targets->item[i]);
+		if (!usable)
+			note(d, REMARK, "The target %s is skipped: %s.", name,
+			    str_or(instances.error,
+			    "it has no usable instance"));
+		free(name);
+		mesh_result_clear(&instances);
+		if (usable)
+			return &targets->item[i];
+	}
+	return NULL;
+}
+
+/* A denied split is the one to explain, because its connections fail. */
+static void
+choose_split(struct ctl *c, struct diagnosis *d,
+    const struct upstream_target_vec *targets)
+{
+	const struct upstream_target	*usable[UPSTREAM_TARGETS_MAX] = { 0 };
+	uint64_t			 total = 0;
+	char				*name;
+
+	for (size_t i = 0; i < targets->n; i = upstream_split_end(targets, i))
+		if ((usable[i] = find_usable(c, d, targets, i)) != NULL)
+			total += targets->item[i].share;
+	for (size_t i = 0; i < targets->n; i++) {
+		if (usable[i] == NULL)
+			continue;
+		name = name_of(usable[i]);
+		note(d, REMARK, "A splitter sends %.4g%% of the connections to "
+		    "the target %s.", 100.0 * (double)targets->item[i].share /
+		    (double)total, name);
+		free(name);
+		if (d->target == NULL || is_denied(c, d, usable[i]))
+			d->target = usable[i];
+	}
+}
+
+/* Chooses a target that is usable, or else the first, and reads it. */
 static void
 choose_target(struct ctl *c, struct diagnosis *d,
     const struct upstream_target_vec *targets, struct mesh_result *instances)
 {
-	char *name;
-
-	for (size_t i = 0; i < targets->n; i++) {
-		d->target = &targets->item[i];
-		if (read_instances(c, d->target, instances) || targets->n == 1)
-			return;
-		name = name_of(d->target);
-		note(d, REMARK, "The target %s is skipped: %s.", name,
-		    str_or(instances->error, "it has no usable instance"));
-		free(name);
-		mesh_result_clear(instances);
-	}
-	d->target = &targets->item[0];
+	if (targets->item[0].share > 0)
+		choose_split(c, d, targets);
+	else if (targets->n > 1)
+		d->target = find_usable(c, d, targets, 0);
+	if (d->target == NULL)
+		d->target = &targets->item[0];
 	(void)read_instances(c, d->target, instances);
+}
+
+/* Returns true if the destination has an entry of that kind. */
+static bool
+report_entry(struct ctl *c, struct diagnosis *d, const char *kind)
+{
+	struct answer	 answer;
+	char		*name = escape(d->destination), *path, *warning;
+	bool		 found;
+
+	xasprintf(&path, "/v1/config/%s/%s?stale", kind, name);
+	free(mesh_request(c, "GET", path, NULL, &answer));
+	found = answer.status == 200;
+	if (found && (warning = why_mesh_routing(answer.json)) != NULL) {
+		note(d, REMARK, "%s", warning);
+		free(warning);
+	}
+	answer_free(&answer);
+	free(path);
+	free(name);
+	return found;
 }
 
 static void
@@ -721,12 +846,14 @@ report_target(struct diagnosis *d, const struct upstream_target_vec *targets)
 {
 	char *name = name_of(d->target);
 
-	if (targets->n > 1 || !str_empty(d->target->subset) ||
+	if (targets->item[0].share == 0 && (targets->n > 1 ||
+	    !str_empty(d->target->subset) ||
 	    strcmp(d->target->service, d->destination) != 0 ||
-	    strcmp(d->target->datacenter, str_or(d->datacenter, "")) != 0)
-		note(d, REMARK, "The resolver of %s %s the target %s.",
-		    d->destination, d->target == targets->item ? "chooses" :
-		    "fails over to", name);
+	    strcmp(d->target->datacenter, str_or(d->datacenter, "")) != 0))
+		note(d, REMARK, "The %s of %s %s the target %s.",
+		    d->has_router ? "router" : "resolver", d->destination,
+		    d->target == targets->item ? "chooses" : "fails over to",
+		    name);
 	free(name);
 }
 
@@ -746,21 +873,27 @@ check_destination(struct ctl *c, struct diagnosis *d,
 		check_instances(d, instances);
 }
 
-static void
-read_intentions(struct ctl *c, const struct diagnosis *d,
-    struct mesh_result *intentions)
+char *
+why_mesh_routing(struct json *entry)
 {
-	const struct feed_request request = {
-		.kind = FEED_INTENTIONS, .name = d->target->service,
-		.datacenter = d->target->datacenter
-	};
+	struct config_entry	 e = { 0 };
+	char			*error, *warning = NULL, *text = NULL;
 
-	mesh_read(c, &request, intentions);
+	if (entry == NULL)
+		return NULL;
+	if ((error = config_entry_from_json(entry, &e)) == NULL &&
+	    (warning = routing_warning(&e)) != NULL)
+		xasprintf(&text, "In the %s of %s, %s.", e.kind,
+		    str_or(e.name, ""), warning);
+	schema_clear(&config_entry_schema, &e);
+	free(warning);
+	free(error);
+	return text;
 }
 
 char *
 why_mesh_denial(struct ctl *c, const char *source, const char *destination,
-    const char *datacenter)
+    const char *datacenter, char **target)
 {
 	struct why			 why = { 0 };
 	struct diagnosis		 d = {
@@ -774,10 +907,11 @@ why_mesh_denial(struct ctl *c, const char *source, const char *destination,
 		d.datacenter = xstrdup(datacenter);
 	error = read_targets(c, &d, &targets);
 	choose_target(c, &d, &targets, &instances);
-	read_intentions(c, &d, &intentions);
+	read_intentions(c, d.target, &intentions);
 	if (error == NULL && intentions.error == NULL)
 		check_intentions(&d, &intentions);
 	str_set(&denial, why.verdict);
+	str_set(target, d.target->service);
 	why_clear(&why);
 	mesh_result_clear(&intentions);
 	mesh_result_clear(&instances);
@@ -804,9 +938,13 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 		d.datacenter = xstrdup(datacenter);
 	find_upstream(c, &d);
 	chain_error = read_targets(c, &d, &targets);
+	if (chain_error == NULL) {
+		d.has_router = report_entry(c, &d, KIND_ROUTER);
+		(void)report_entry(c, &d, KIND_SPLITTER);
+	}
 	choose_target(c, &d, &targets, &instances);
 	report_target(&d, &targets);
-	read_intentions(c, &d, &intentions);
+	read_intentions(c, d.target, &intentions);
 	error = intentions.error != NULL ? intentions.error :
 	    instances.error != NULL ? instances.error : chain_error;
 	if (error == NULL)

@@ -18,9 +18,15 @@ void why_mesh(struct ctl *, const char *source, const char *destination,
     const char *datacenter, struct why *);
 /*
  * Returns two sentences, which the caller frees, if the intentions deny the
- * connection, and otherwise NULL.  It tries no connection.
+ * connection, and otherwise NULL.  It tries no connection.  It replaces
+ * *target with the service whose intentions decide, which the caller frees.
  */
 char *why_mesh_denial(struct ctl *, const char *source, const char *destination,
-    const char *datacenter);
+    const char *datacenter, char **target);
+/*
+ * Returns a sentence on the parts of a router or splitter that need HTTP, or
+ * NULL.  The caller frees it.  The entry's tree is modified.
+ */
+char *why_mesh_routing(struct json *entry);
 
 #endif

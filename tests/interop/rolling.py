@@ -15,7 +15,8 @@ ROUTER = "config/service-router/web"
 
 def add_router(site):
     """disco lacks HTTP routing."""
-    for entry in {"Kind": "service-defaults", "Protocol": "http"}, {"Kind": "service-router"}:
+    router = {"Kind": "service-router", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/new"}}}]}
+    for entry in {"Kind": "service-defaults", "Protocol": "http"}, router:
         awaited(site.reader.put, "config", TOKEN, {"Name": "web", **entry})
 
 

@@ -411,7 +411,10 @@ START_TEST(later_settings_are_stored_with_a_warning)
 		    "\"permissive\"", ": MutualTLSMode", true },
 		{ KIND_SERVICE_DEFAULTS, "LocalConnectTimeoutMs = 5",
 		    "Ms\":5", ": LocalConnectTimeoutMs", false },
+		{ KIND_SERVICE_DEFAULTS, "max_inbound_connections = 5",
+		    "Connections\":5", NULL, false },
 		{ KIND_SERVICE_DEFAULTS, "max_inbound_connections = 5 "
+		    "Protocol = \"http\" "
 		    "EnvoyExtensions = [{ Name = \"x\" }]",
 		    "[{\"Name\":\"x\"}]",
 		    ": EnvoyExtensions, MaxInboundConnections", true },

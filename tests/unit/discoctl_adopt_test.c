@@ -208,7 +208,7 @@ START_TEST(finds_the_features_that_disco_lacks)
 {
 	ck_features("tests/vectors/snapshot/empty.snap", NULL, "");
 	ck_features("tests/vectors/newer/made-like-1.17.snap", NULL,
-	    "Cluster peering 4;Gateways 1;HTTP routing 2;Transparent proxies 1;"
+	    "Cluster peering 4;Gateways 1;HTTP routing 1;Transparent proxies 1;"
 	    "Sidecars, if Envoy runs them 1;HTTP permissions and JWT rules 1;"
 	    "Other configuration entries 1;");
 }

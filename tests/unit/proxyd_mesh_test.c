@@ -10,6 +10,7 @@
 #include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/follow.h"
+#include "common/proxy/targets.h"
 #include "common/types/errors.h"
 #include "common/types/kv_session.h"
 #include "tests/unit/common_unit.h"
@@ -571,6 +572,46 @@ START_TEST(a_chain_gives_the_targets_and_the_timeout)
 }
 END_TEST
 
+/* This is the form of Consul's servers, which also send the router. */
+static const char split_json[] = "{'Chain': {'Datacenter': 'dc1',"
+    "'StartNode': 'r', 'Nodes': {'r': {'Routes': ["
+    "{'Definition': {'Match': {'HTTP': {'Methods': ['PUT']}}},'NextNode': 'c'},"
+    "{'Definition': {'Match': {'HTTP': {'PathPrefix': '/'}}},"
+    "'NextNode': 's'}]},"
+    "'s': {'Splits': [{'Weight': 0.01, 'NextNode': 'a'}, {'NextNode': 'c'},"
+    "{'Weight': 5, 'NextNode': 's'}, {'Weight': 94.99, 'NextNode': 'b'}]},"
+    "'a': {'Resolver': {'Target': 'a'}}, 'c': {'Resolver': {'Target': 'c'}},"
+    "'b': {'Resolver': {'Target': 'b', 'Failover': {'Targets': ['far']}}}},"
+    "'Targets': {'a': {'Service': 'a', 'Datacenter': 'dc1'},"
+    "'b': {'Service': 'b', 'Datacenter': 'dc1'},"
+    "'c': {'Service': 'c', 'Datacenter': 'dc1'},"
+    "'far': {'Service': 'b', 'Datacenter': 'dc2'}}}}";
+
+START_TEST(failover_targets_do_not_displace_a_split)
+{
+	struct chain_response		 response;
+	struct sidecar_upstream		 upstream = { 0 };
+	struct upstream_target_vec	 t;
+	struct chain_resolver		*heavy;
+
+	decode(&chain_response_schema, split_json, &response);
+	heavy = response.chain.nodes.item[4].val.resolver;
+	for (size_t i = 0; i < 20; i++)
+		strs_add(&heavy->failover->targets, "far");
+	(void)sidecar_resolve(&upstream, &response.chain, &t);
+	ck_assert_uint_eq(t.n, 9);
+	ck_assert_str_eq(t.item[0].service, "b");
+	ck_assert_uint_eq(t.item[0].share, 949900);
+	ck_assert_str_eq(t.item[1].datacenter, "dc2");
+	ck_assert_uint_eq(upstream_split_end(&t, 0), 8);
+	ck_assert_str_eq(t.item[8].service, "a");
+	ck_assert_uint_eq(t.item[8].share, 100);
+	ck_assert_uint_eq(sidecar_skipped_targets(&response.chain, &t), 14);
+	upstream_targets_clear(&t);
+	schema_clear(&chain_response_schema, &response);
+}
+END_TEST
+
 START_TEST(the_filters_of_an_upstream_are_limited)
 {
 	struct chain_response		 response;
@@ -677,6 +718,7 @@ UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     sidecars_share_the_intentions_that_their_tokens_may_read,
     a_new_registration_loses_no_unsent_deny,
     a_chain_gives_the_targets_and_the_timeout,
+    failover_targets_do_not_displace_a_split,
     the_filters_of_an_upstream_are_limited,
     a_chain_survives_errors_but_not_denials,
     only_a_denial_revokes_a_sidecar, followers_share_the_roots)

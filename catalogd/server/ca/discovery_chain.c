@@ -1,7 +1,7 @@
 /*
  * DiscoveryChain.Get.  A chain is one resolver with its target and those of its
- * failover.  disco does not compile routers and splitters, because its proxy
- * would not follow them.
+ * failover, or a splitter with several such resolvers.  disco compiles no
+ * router.  It follows the catch-all route, but only if the caller asks for it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
-#include "catalogd/store/store_resolver.h"
+#include "catalogd/store/store_splits.h"
 #include "common/base/duration.h"
 #include "common/codec/go_hash.h"
 #include "common/entries/config_validate.h"
@@ -44,6 +44,7 @@ struct compiler {
 	struct chain_overrides		 used;	/* borrows from the request */
 	size_t				 own_bytes, foreign_bytes;
 	size_t				 share_bytes;
+	size_t				 nsplits;	/* 0: no splitter */
 };
 
 /* Stops counting where no budget would suffice. */
@@ -101,20 +102,11 @@ target_bytes(const struct compiler *c, const struct resolver_target *t,
 	return bytes + text_bytes(c->q->gateway.mode);
 }
 
-/*
- * Returns the kind of an entry that routes the service's HTTP requests, or
- * NULL.  Those do not apply to a caller that asks for another protocol.
- */
-static const char *
-routing_kind(const struct store *store, const struct chain_request *q)
+/* Routers and splitters do not apply if the caller overrides HTTP. */
+static bool
+is_routed(const struct chain_request *q)
 {
-	if (!str_empty(q->protocol) && !config_is_http(q->protocol))
-		return NULL;
-	if (store_config(store, KIND_ROUTER, q->name) != NULL)
-		return KIND_ROUTER;
-	if (store_config(store, KIND_SPLITTER, q->name) != NULL)
-		return KIND_SPLITTER;
-	return NULL;
+	return str_empty(q->protocol) || config_is_http(q->protocol);
 }
 
 /* Applies an override, and records it in *used if it makes a difference. */
@@ -181,6 +173,13 @@ add_target(struct compiler *c, const struct resolver_target *t,
 	return pair->key;
 }
 
+static size_t
+share_of(size_t n)
+{
+	return FOREIGN_BYTES_MAX /
+	    (n > SHARES_MAX ? SHARES_MAX : n > 0 ? n : 1);
+}
+
 static bool
 fits_share(const struct compiler *c, size_t bytes)
 {
@@ -191,7 +190,8 @@ fits_share(const struct compiler *c, size_t bytes)
 /*
  * A target that cannot be resolved is left out, so that the others still work.
  * A secondary datacenter can have one while it replicates entries.  A target in
- * another service is also left out if it exceeds its share.
+ * another service, or behind a splitter, is also left out if it exceeds its
+ * share.
  */
 static void
 add_failover(struct compiler *c, struct chain_resolver *node,
@@ -202,7 +202,7 @@ add_failover(struct compiler *c, struct chain_resolver *node,
 	bool				 own;
 	size_t				 bytes;
 
-	own = is_own(c, from) && is_own(c, &to);
+	own = c->nsplits == 0 && is_own(c, from) && is_own(c, &to);
 	if (is_too_large(c) || (!own && !fits_share(c, name_bytes(&to))) ||
 	    resolver_same_target(from, &to))
 		return;
@@ -228,7 +228,7 @@ parse_targets(struct compiler *c, const struct resolver_target *from,
 {
 	if (f->targets.n <= OWN_BYTES_MAX)
 		return any_to_tree(&f->targets);
-	if (is_own(c, from))
+	if (c->nsplits == 0 && is_own(c, from))
 		c->own_bytes += f->targets.n;
 	return NULL;
 }
@@ -252,8 +252,7 @@ add_failovers(struct compiler *c, struct chain_resolver *node,
 
 	for (const struct json *j = item; j != NULL; j = j->next)
 		n++;
-	c->share_bytes = FOREIGN_BYTES_MAX /
-	    (n > SHARES_MAX ? SHARES_MAX : n > 0 ? n : 1);
+	c->share_bytes = share_of(n);
 	if (item == NULL && f->datacenters.n == 0)
 		add_failover(c, node, from, resolver_retarget(*from, f->service,
 		    f->subset, NULL));
@@ -276,27 +275,109 @@ is_default(const struct config_entry *e)
 	    e->failover.n == 0 && e->connect_timeout == 0);
 }
 
-static void
+/* Adds a node, and returns it.  It moves when the next one is added. */
+static struct chain_node_pair *
+add_node(struct compiler *c, const char *type, const char *name)
+{
+	struct chain_node_pair *pair = VEC_ADD(&c->chain->nodes);
+
+	xasprintf(&pair->key, "%s:%s", type, name);
+	pair->val.type = xstrdup(type);
+	pair->val.name = xstrdup(name);
+	return pair;
+}
+
+/* Adds a resolver unless the chain has it.  Returns its key, borrowed. */
+static const char *
 add_resolver(struct compiler *c, const struct resolver_target *t,
     const struct config_entry *e)
 {
-	struct chain_node_pair		*pair = VEC_ADD(&c->chain->nodes);
-	struct chain_resolver		*node = xcalloc(1, sizeof(*node));
+	const char			*id = add_target(c, t, e);
+	struct chain_node_pair		*pair;
+	struct chain_resolver		*node;
 	const struct entry_failover	*failover;
 
+	for (size_t i = 0; i < c->chain->nodes.n; i++)
+		if (str_equal(c->chain->nodes.item[i].val.name, id))
+			return c->chain->nodes.item[i].key;
+	node = xcalloc(1, sizeof(*node));
 	node->is_default = is_default(e);
-	node->target = xstrdup(add_target(c, t, e));
+	node->target = xstrdup(id);
 	node->timeout = e != NULL && e->connect_timeout > 0 ?
 	    e->connect_timeout : CONNECT_TIMEOUT_NS;
 	if (c->q->timeout > 0 && c->q->timeout != node->timeout)
 		node->timeout = c->used.timeout = c->q->timeout;
 	if (e != NULL && (failover = resolver_failover(e, t->subset)) != NULL)
 		add_failovers(c, node, t, failover);
-	xasprintf(&pair->key, "resolver:%s", node->target);
-	pair->val.type = xstrdup("resolver");
-	pair->val.name = xstrdup(node->target);
+	pair = add_node(c, "resolver", id);
 	pair->val.resolver = node;
+	return pair->key;
+}
+
+/*
+ * Resolves a split and counts its bytes.  Returns false if it is to be left out
+ * for the reasons of add_failover(), so that the others get its connections.
+ */
+static bool
+admit_split(struct compiler *c, struct resolver_target *t,
+    const struct config_entry **resolver)
+{
+	char	*error = store_resolve(c->srv->store, t, resolver);
+	size_t	 bytes;
+
+	if (error != NULL) {
+		free(error);
+		return false;
+	}
+	bytes = target_bytes(c, t, *resolver) + name_bytes(t);
+	if (is_own(c, t) ? c->own_bytes + bytes > OWN_BYTES_MAX :
+	    !fits_share(c, bytes))
+		return false;
+	*(is_own(c, t) ? &c->own_bytes : &c->foreign_bytes) += bytes;
+	return true;
+}
+
+/* Failover gets the bytes that the splits leave.  Returns as compile() does. */
+static char *
+add_splitter(struct compiler *c, struct splits *all)
+{
+	const struct config_entry	*resolvers[SPLITS_MAX];
+	struct chain_split_vec		 list = { 0 };
+	struct chain_node_pair		*pair;
+	struct chain_split		*split;
+
+	c->share_bytes = share_of(all->n);
+	for (size_t i = 0; i < all->n; i++)
+		if (admit_split(c, &all->item[i].to, &resolvers[c->nsplits]))
+			all->item[c->nsplits++] = all->item[i];
+	if (c->nsplits == 0)
+		return xstrdup("none of its splits can be resolved");
+	for (size_t i = 0; i < c->nsplits; i++) {
+		split = VEC_ADD(&list);
+		split->weight = all->item[i].weight;
+		split->next = xstrdup(add_resolver(c, &all->item[i].to,
+		    resolvers[i]));
+	}
+	pair = add_node(c, "splitter", c->q->name);
+	pair->val.splits = list;
 	c->chain->start = xstrdup(pair->key);
+	return NULL;
+}
+
+/* Returns as compile() does. */
+static char *
+add_only_resolver(struct compiler *c, struct resolver_target *t)
+{
+	const struct config_entry	*resolver;
+	char				*error;
+
+	if ((error = store_resolve(c->srv->store, t, &resolver)) != NULL)
+		return error;
+	*(is_own(c, t) ? &c->own_bytes : &c->foreign_bytes) +=
+	    target_bytes(c, t, resolver);
+	if (!is_too_large(c))
+		c->chain->start = xstrdup(add_resolver(c, t, resolver));
+	return NULL;
 }
 
 /* Proxies keep chains apart by this hash, which is the same as Consul's. */
@@ -318,13 +399,9 @@ set_hash(struct chain *chain, const struct chain_overrides *used)
 	xasprintf(&chain->hash, "%08x", (uint32_t)h);
 }
 
-/* Counts the bytes of everything but the failover. */
 static void
-count_start(struct compiler *c, const struct resolver_target *t,
-    const struct config_entry *resolver, const struct config_entry *defaults)
+count_defaults(struct compiler *c, const struct config_entry *defaults)
 {
-	*(is_own(c, t) ? &c->own_bytes : &c->foreign_bytes) +=
-	    target_bytes(c, t, resolver);
 	if (defaults == NULL)
 		return;
 	c->own_bytes += text_bytes(defaults->protocol);
@@ -356,16 +433,17 @@ compile(const struct server *srv, const struct chain_request *q,
 	struct resolver_target		 target = {
 		q->name, "", str_or(q->compile_dc, srv->agent.datacenter)
 	};
-	const struct config_entry	*resolver, *defaults;
+	struct splits			 splits = {
+		.item = { { target, 100 } }, .n = 1
+	};
+	const struct config_entry	*defaults;
 	char				*error;
 
 	chain->service = xstrdup(q->name);
 	chain->ns = xstrdup("default");
 	chain->datacenter = xstrdup(target.datacenter);
-	if ((error = store_resolve(srv->store, &target, &resolver)) != NULL)
-		return error;
 	defaults = store_config(srv->store, KIND_SERVICE_DEFAULTS, q->name);
-	count_start(&c, &target, resolver, defaults);
+	count_defaults(&c, defaults);
 	if (is_too_large(&c))
 		return size_error(&c);
 	chain->protocol = store_service_protocol(srv->store, q->name);
@@ -374,9 +452,12 @@ compile(const struct server *srv, const struct chain_request *q,
 	override(&chain->protocol, q->protocol, &c.used.protocol);
 	if (defaults != NULL && defaults->meta.n > 0)
 		strmap_copy(&chain->meta, &defaults->meta);
-	add_resolver(&c, &target, resolver);
+	if (is_routed(q))
+		store_splits(srv->store, target, &splits);
+	error = splits.has_splitter ? add_splitter(&c, &splits) :
+	    add_only_resolver(&c, &splits.item[0].to);
 	set_hash(chain, &c.used);
-	return is_too_large(&c) ? size_error(&c) : NULL;
+	return error == NULL && is_too_large(&c) ? size_error(&c) : error;
 }
 
 static void
@@ -411,9 +492,10 @@ discovery_chain_get_read(struct server *srv, const void *req,
 	store_ca(srv->store, &ca);
 	if (str_empty(q->name))
 		reply_error(r, "Must provide service name");
-	else if ((kind = routing_kind(srv->store, q)) != NULL)
+	else if (is_routed(q) && !q->catch_all &&
+	    (kind = store_routing_kind(srv->store, q->name)) != NULL)
 		reply_error(r, ERR_NO_CHAIN "%s: it has a %s entry, and disco "
-		    "does not route by those", q->name, kind);
+		    "compiles no chains for HTTP", q->name, kind);
 	else if (ca.config == NULL || str_empty(ca.config->cluster))
 		reply_error(r, ERR_NO_CHAIN "%s: the leader has not created "
 		    "the CA yet", q->name);
@@ -428,6 +510,7 @@ discovery_chain_get_depends(struct server *srv, const void *req,
 {
 	const struct chain_request	*q = req;
 	const struct config_entry	*e;
+	bool				 routed;
 
 	d->index = store_config_index(srv->store);
 	if (d->index < store_ca_index(srv->store))
@@ -437,7 +520,11 @@ discovery_chain_get_depends(struct server *srv, const void *req,
 	depends_on(d, WATCH_CA_ROOTS, "");
 	/* The entries of other services can be part of this chain. */
 	e = store_config(srv->store, KIND_RESOLVER, str_or(q->name, ""));
-	if (e != NULL && (e->redirect != NULL || e->failover.n > 0)) {
+	routed = store_routing_kind(srv->store, str_or(q->name, "")) != NULL;
+	if (routed)
+		depends_on(d, WATCH_CONFIG_KIND, KIND_SPLITTER);
+	if (routed ||
+	    (e != NULL && (e->redirect != NULL || e->failover.n > 0))) {
 		depends_on(d, WATCH_CONFIG_KIND, KIND_RESOLVER);
 		depends_on(d, WATCH_CONFIG_KIND, KIND_SERVICE_DEFAULTS);
 	}

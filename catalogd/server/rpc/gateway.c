@@ -12,7 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/server/rpc/gateway.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/store/store_splits.h"
 #include "common/entries/ingress.h"
 #include "common/query/scope.h"
 
@@ -113,15 +113,17 @@ refusal_of(const struct store *store, const struct config_entry *e,
 {
 	const struct entry_ingress	*s = l->services.item;
 	const char			*why = ingress_refusal(e, l);
+	struct splits			 splits;
 
 	if (why != NULL)
 		return why;
 	if (scope_find(s->unknown.p, s->unknown.n, SCOPE_TENANT) != NULL)
 		return "disco has no partitions or namespaces";
-	if (store_config(store, KIND_ROUTER, s->name) != NULL ||
-	    store_config(store, KIND_SPLITTER, s->name) != NULL)
-		return "its service has a router or a splitter, and disco's "
-		    "proxy does not route HTTP";
+	store_splits(store, (struct resolver_target){ s->name, "", "" },
+	    &splits);
+	if (splits.needs_http)
+		return "its service has a router or a splitter that needs "
+		    "HTTP, and disco's proxy does not read that";
 	return NULL;
 }
 
@@ -141,8 +143,14 @@ gateway_ports(const struct store *store, const char *gateway,
 		port = VEC_ADD(&result->ports);
 		port->port = l->port;
 		str_set(&port->refusal, refusal_of(store, e, l));
-		if (port->refusal == NULL)
-			str_set(&port->service, l->services.item[0].name);
+		if (port->refusal != NULL)
+			continue;
+		str_set(&port->service, l->services.item->name);
+		str_set(&port->protocol,
+		    config_is_http(str_or(l->protocol, "")) ? "http" : NULL);
+		port->max_conns = ingress_max_connections(e, l->services.item);
+		port->routed = store_routing_kind(store, port->service) != NULL;
+		str_set(&port->refusal, port->routed ? INGRESS_TOO_OLD : NULL);
 	}
 }
 
