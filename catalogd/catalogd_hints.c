@@ -112,7 +112,8 @@ send_all(struct catalogd *c)
 	for (unsigned i = 0; i < c->dns->n; i++) {
 		if (!r->behind[i] || c->dns->link[i] == NULL)
 			continue;
-		if ((r->behind[i] = ipc_queued(c->dns->link[i]) > BACKLOG_BYTES))
+		r->behind[i] = ipc_queued(c->dns->link[i]) > BACKLOG_BYTES;
+		if (r->behind[i])
 			done = false;
 		else
 			ipc_send(c->dns->link[i], IMSG_HINTS, 0, r->all.p,

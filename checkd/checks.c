@@ -34,6 +34,12 @@
  */
 #define PROBES_MIN	256
 
+/*
+ * Asides that find nothing new, between two regular runs.  A server such as
+ * "nc -l" replaces its listener after each connection, so they would never end.
+ */
+#define NEEDLESS_MAX	2
+
 /* These apply to checks whose status was restored from the disk. */
 #define STAGGER_MS	2	/* Many of them can share one listen queue. */
 #define RETRY_MIN_MS	1000
@@ -62,6 +68,7 @@ struct check {
 	int64_t			 latency_ns;
 	bool			 seen;
 	bool			 dialed;	/* in this run */
+	unsigned		 needless;	/* see NEEDLESS_MAX */
 	struct fast		 fast;
 	struct hurry		 hurry;
 	struct listener_watch	*watch;		/* or NULL */
@@ -229,7 +236,8 @@ add_extra_run(struct check *c, uint64_t at_ms)
 
 	if (cs->fast)
 		sched_advance(&cs->sched, &c->sched, at_ms);
-	else if (c->watch != NULL && !str_empty(c->last.id))
+	else if (c->watch != NULL && !str_empty(c->last.id) &&
+	    c->needless < NEEDLESS_MAX)
 		sched_aside(&cs->sched, &c->sched, at_ms);
 }
 
@@ -451,6 +459,7 @@ apply_result(struct check *c, const char *status, const char *output,
 		log_debug("check %s: %s, but the threshold is not reached yet",
 		    c->def.id, status);
 	report_hint(c, HINT_NONE);
+	c->needless = 0;
 	add_extra_run(c,
 	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
 }
@@ -495,15 +504,18 @@ on_aside_result(const char *status, const char *output, void *arg)
 	struct check	*c = arg;
 	struct checks	*cs = c->checks;
 	uint64_t	 now = ev_now(cs->ev);
+	enum hint	 hint;
 
 	(void)output;
 	release_slot(c);
 	sched_done(&cs->sched, &c->sched, now);
 	if (str_equal(c->last.status, critical))
-		report_hint(c, str_equal(status, passing) ? HINT_UP : HINT_NONE);
+		hint = str_equal(status, passing) ? HINT_UP : HINT_NONE;
 	else
-		report_hint(c, str_equal(status, critical) ? HINT_DOWN :
-		    HINT_NONE);
+		hint = str_equal(status, critical) ? HINT_DOWN : HINT_NONE;
+	if (hint == c->last.hint && !str_equal(status, critical))
+		c->needless++;
+	report_hint(c, hint);
 	add_extra_run(c,
 	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
 	hurry_schedule(&c->hurry, &cs->sched, &c->sched, now);

@@ -61,11 +61,12 @@ is_confirmed(enum hint hint, const struct tally *t)
 static bool
 update(struct own_hint *i, struct agent *a, uint64_t now)
 {
-	const struct local_service	*s = agent_service_find(a, i->service_id);
+	const struct local_service	*s;
 	struct tally			 t = { 0 };
 	enum hint			 hint;
 
-	if (s == NULL || agent_service_withheld(s))
+	if ((s = agent_service_find(a, i->service_id)) == NULL ||
+	    agent_service_withheld(s))
 		return false;
 	t.denied = s->refused != 0;
 	count_checks(a, "", &t);

@@ -8,7 +8,7 @@
 #include "catalogd/agent/agent.h"
 #include "common/types/hint.h"
 
-/* A hint outlasts the run that confirms it, until all agents have the status. */
+/* A hint outlasts the run that confirms it, until all have the status. */
 #define HINT_HOLD_MS	3000
 
 /* The instances that have a hint, or a check with one.  All zeros is empty. */
@@ -23,7 +23,7 @@ struct own_hints {
 
 /* Call this after each result.  A hint beyond HINTS_OWN_MAX is dropped. */
 void own_hints_add(struct own_hints *, const struct local_check *);
-/* Appends the current list.  Returns when it changes by itself, or AGENT_NEVER. */
+/* Appends the list.  Returns when it changes by itself, or AGENT_NEVER. */
 uint64_t own_hints_write(struct own_hints *, struct agent *, uint64_t now,
     struct wbuf *);
 void own_hints_clear(struct own_hints *);

@@ -18,7 +18,7 @@
 
 #define HINTS_QUERY	"_disco_hints"
 #define REPEAT_NS	(10 * NS_PER_S)
-#define GAP_NS		(50 * NS_PER_MS)	/* between reports, or queries */
+#define GAP_NS		(50 * NS_PER_MS)	/* between reports or queries */
 /* How far a member may be ahead of its limit.  Its own hints come first. */
 #define FORWARD_AHEAD_NS (2 * NS_PER_S)
 #define OWN_AHEAD_NS	(4 * NS_PER_S)
@@ -43,7 +43,7 @@ struct hints {
 	struct wbuf		 own;
 	uint64_t		 send_at, report_at;	/* or SWIM_NEVER */
 	uint64_t		 sent_at, reported_at;
-	uint64_t		 paid_at;	/* the limit covers all by then */
+	uint64_t		 paid_at;	/* see broadcast() */
 };
 
 static int
@@ -87,11 +87,12 @@ void
 serf_hints_stop(struct serf *s)
 {
 	struct hints	*h = s->hints;
+	struct author	*a, *next;
 
 	if (h == NULL)
 		return;
-	while (!TAILQ_EMPTY(&h->oldest))
-		author_free(h, TAILQ_FIRST(&h->oldest));
+	TAILQ_FOREACH_SAFE(a, &h->oldest, by_age, next)
+		author_free(h, a);
 	wb_free(&h->own);
 	free(h);
 }
@@ -128,6 +129,20 @@ drop(struct hints *h, struct author *a)
 	author_free(h, a);
 }
 
+/* Drops the lists that have expired, and the oldest beyond the limits. */
+static void
+trim(struct hints *h, uint64_t now)
+{
+	struct author	*a, *next;
+
+	TAILQ_FOREACH_SAFE(a, &h->oldest, by_age, next) {
+		if (now < a->until && h->n <= AUTHORS_MAX &&
+		    h->bytes <= KEPT_BYTES_MAX)
+			break;
+		drop(h, a);
+	}
+}
+
 void
 serf_hints_forget(struct serf *s, const struct serf_member *m)
 {
@@ -142,11 +157,8 @@ static void
 keep(struct serf *s, uint32_t num, const struct sf_query *q)
 {
 	struct hints	*h = s->hints;
-	struct author	*a;
+	struct author	*a = xcalloc(1, sizeof(*a) + q->payload.n);
 
-	while (h->n == AUTHORS_MAX || q->payload.n > KEPT_BYTES_MAX - h->bytes)
-		drop(h, TAILQ_FIRST(&h->oldest));
-	a = xcalloc(1, sizeof(*a) + q->payload.n);
 	a->num = num;
 	a->ltime = q->ltime;
 	a->until = s->now + HINTS_LIFE_NS;
@@ -158,11 +170,15 @@ keep(struct serf *s, uint32_t num, const struct sf_query *q)
 	TAILQ_INSERT_TAIL(&h->oldest, a, by_age);
 	h->n++;
 	h->bytes += a->len;
+	trim(h, s->now);
 }
 
 /* ---- sending ---- */
 
-/* Queues the message in s->msg, and charges all of its transmissions. */
+/*
+ * Queues the message in s->msg.  paid_at becomes the time at which the limit
+ * will have covered all of its transmissions.
+ */
 static void
 broadcast(struct serf *s, uint32_t author)
 {
@@ -246,12 +262,10 @@ void
 serf_hints_tick(struct serf *s)
 {
 	struct hints	*h = s->hints;
-	struct author	*a;
 
 	if (h == NULL)
 		return;
-	while ((a = TAILQ_FIRST(&h->oldest)) != NULL && s->now >= a->until)
-		drop(h, a);
+	trim(h, s->now);
 	if (s->now >= h->send_at)
 		send_own(s);
 	if (s->now >= h->report_at) {

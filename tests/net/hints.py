@@ -73,7 +73,8 @@ def one_of_two_dies() -> None:
     shell("check", "why explains it", "says", "(10.0.0.5:8080) is excluded: its port has closed",
           "why", "web")
     shell("check", "the API lists it", "is", '["node4"]', "hinted_for", ADMIN)
-    shell("check", "but only to readers of its node", "is", "[]", "hinted_for", os.environ["NARROW"])
+    shell("check", "but only to readers of its node", "is", "[]", "hinted_for",
+          os.environ["NARROW"])
 
     for node, daemon in ((CALLER, "dnsd"), (A, "gossipd")):
         shell("kill_daemon", node, daemon)
@@ -108,6 +109,22 @@ def a_regular_run_ends_it() -> None:
     resolves("a run that counts ends the hint", "slow", A, B)
 
 
+def needless_runs_end() -> None:
+    app = start(A, "oneshot", 8090)
+    for port in range(8091, 8099):
+        app.close()
+        app = Application(A, 8090)
+        # Another service's hint shows that checkd has looked at the listeners again.
+        B.put("agent/service/register", ADMIN, {"Name": f"tick{port}"})
+        tick = start(A, f"tick{port}", port)
+        resolves("a marker is in DNS", f"tick{port}", A, B)
+        tick.close()
+        resolves("and leaves it", f"tick{port}", B)
+        if app.requests == 0:
+            break
+    expect("a listener that is always replaced gets no endless runs", lambda: app.requests == 0)
+
+
 def a_critical_instance_returns() -> None:
     app = start(A, "db", 8084)
     app.status = "503 Starting"
@@ -136,5 +153,6 @@ def a_critical_instance_returns() -> None:
 
 one_of_two_dies()
 a_regular_run_ends_it()
+needless_runs_end()
 a_critical_instance_returns()
 shell("finish")

@@ -15,7 +15,7 @@
 #define LOAD_MS		20000	/* at least */
 #define HANG_MS		180000
 #define SAMPLES		50	/* members whose lists are read */
-#define AHEAD_S		5	/* a burst that the limit allows, and one query */
+#define AHEAD_S		5	/* the allowed burst, and one query */
 #define QUERY		"_disco_hints"
 
 struct figures {

@@ -140,7 +140,8 @@ END_TEST
 /* Agents of different versions must agree on it. */
 START_TEST(the_key_is_the_documented_hash)
 {
-	ck_assert_uint_eq(hint_key("node1", "web"), UINT64_C(0xec6795803da73d8c));
+	ck_assert_uint_eq(hint_key("node1", "web"),
+	    UINT64_C(0xec6795803da73d8c));
 }
 END_TEST
 
