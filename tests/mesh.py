@@ -6,6 +6,7 @@ calls PORT COUNT  connects so many times
 tally PORT COUNT  does so, and prints the count of each name or "failed" as JSON
 crowd PORT COUNT  does the same, but keeps all connections open until the end
 reset PORT        reads a byte from each connection, and resets it
+sink PORT         does the same, but closes it in order
 knocks PORT COUNT sends a byte to such a server so many times
 pump PORT BYTES   has so many bytes echoed
 echo PORT BYTES   sends random bytes, half-closes, and verifies the echo
@@ -111,6 +112,14 @@ def reset(port):
                 print("received", flush=True)
 
 
+def sink(port: str) -> None:
+    listener = socket.create_server(address(port))
+    while True:
+        with listener.accept()[0] as conn:
+            if conn.recv(1):
+                print("received", flush=True)
+
+
 def knocks(port, count):
     for _ in range(int(count)):
         with socket.create_connection(address(port), HANGS_S) as c:
@@ -172,6 +181,6 @@ def flood(port):
 
 
 if __name__ == "__main__":
-    COMMANDS = (serve, call, calls, tally, crowd, reset, knocks, pump, echo,
-                hold, flood)
+    COMMANDS = (serve, call, calls, tally, crowd, reset, sink, knocks, pump,
+                echo, hold, flood)
     {f.__name__: f for f in COMMANDS}[sys.argv[1]](*sys.argv[2:])

@@ -65,7 +65,6 @@ static bool
 merge(struct agent *a, const struct local_service *s,
     const struct local_defaults *d, struct node_service *svc)
 {
-	struct defaults_response central = d->central;	/* borrowed */
 	size_t	 before = s->weight, after = weight_of_response(&d->central);
 	bool	 fits, admitted;
 
@@ -73,11 +72,10 @@ merge(struct agent *a, const struct local_service *s,
 		before += weight_of_response(&s->defaults->central);
 	schema_clear(&proxy_config_schema, &svc->proxy);
 	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
-	/* An entry that has had no effect must not open ports without TLS. */
-	if (!a->cat.central_config)
-		memset(&central.expose, 0, sizeof(central.expose));
-	if (a->cat.central_config || !service_is_gateway(svc))
-		proxy_merge(&svc->proxy, &central);
+	if (a->cat.central_config)
+		proxy_merge(&svc->proxy, &d->central);
+	else if (!service_is_gateway(svc))
+		proxy_merge_for_host(&svc->proxy, &d->central);
 	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
 	if (!fits)
 		agent_log(a, s->owner, true, "service %s: central defaults are "

@@ -11,7 +11,7 @@
 /*
  * As in Consul, only a gateway and the proxy of one particular instance get
  * defaults.  Without central configuration, a gateway uses only its listeners,
- * and a sidecar of proxyd can still get everything but Expose.
+ * and a sidecar of proxyd can still get those of proxy_merge_for_host().
  */
 bool agent_defaults_wanted(const struct agent *, const struct local_service *);
 /* Takes the response.  Returns false if the quota has no room for it. */

@@ -251,22 +251,31 @@ merge_config(struct bytes *config, struct json *defaults)
 	json_free(defaults);
 }
 
+static void
+remove_member(struct json *object, const char *key)
+{
+	struct json **at = &object->child, *member;
+
+	while ((member = *at) != NULL)
+		if (strcmp(member->key, key) == 0) {
+			*at = member->next;
+			member->next = NULL;
+			json_free(member);
+		} else
+			at = &member->next;
+}
+
 /* The servers put an upstream's gateway mode into its Config. */
 static void
 merge_upstream(struct proxy_upstream *u, const struct bytes *config)
 {
-	struct json	*defaults = config_tree(config), **at, *gateway;
+	struct json		*defaults = config_tree(config);
+	const struct json	*gateway = json_get(defaults, "mesh_gateway");
 
-	for (at = &defaults->child; (gateway = *at) != NULL; at = &(*at)->next)
-		if (strcmp(gateway->key, "mesh_gateway") == 0) {
-			if (str_empty(u->mesh_gateway.mode))
-				str_set(&u->mesh_gateway.mode,
-				    str_or(json_text(gateway, "Mode"), NULL));
-			*at = gateway->next;
-			gateway->next = NULL;
-			json_free(gateway);
-			break;
-		}
+	if (gateway != NULL && str_empty(u->mesh_gateway.mode))
+		str_set(&u->mesh_gateway.mode,
+		    str_or(json_text(gateway, "Mode"), NULL));
+	remove_member(defaults, "mesh_gateway");
 	merge_config(&u->config, defaults);
 }
 
@@ -314,6 +323,19 @@ proxy_merge(struct proxy_config *p, const struct defaults_response *defaults)
 	/* Both nil and an empty list take one byte. */
 	if (p->expose.paths.n <= 1 && paths->n > 1)
 		bytes_set(&p->expose.paths, paths->p, paths->n);
+}
+
+void
+proxy_merge_for_host(struct proxy_config *p,
+    const struct defaults_response *defaults)
+{
+	struct json *config = config_tree(&defaults->config);
+
+	remove_member(config, "bind_port");
+	remove_member(config, "local_service_address");
+	remove_member(config, "external");
+	merge_config(&p->config, config);
+	merge_upstreams(p, &defaults->upstreams);
 }
 
 /* ---- comparing ---- */

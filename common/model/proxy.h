@@ -35,5 +35,12 @@ void proxy_defaults_request(const struct proxy_config *,
     struct resolve_query *);
 /* Adds the defaults to a translated proxy.  Its own settings win. */
 void proxy_merge(struct proxy_config *, const struct defaults_response *);
+/*
+ * The same for a sidecar that has not opted in, and shares its host's network.
+ * It omits Expose, which opens ports without TLS, and the settings that suit
+ * only a proxy with a network of its own.
+ */
+void proxy_merge_for_host(struct proxy_config *,
+    const struct defaults_response *);
 
 #endif

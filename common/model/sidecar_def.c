@@ -83,6 +83,9 @@ inherit(const struct service_def *service, struct service_def *sidecar)
 	if (sidecar->weights == NULL && service->weights != NULL) {
 		sidecar->weights = xmalloc(sizeof(*sidecar->weights));
 		*sidecar->weights = *service->weights;
+		/* The mesh would fail where DNS still lists the instances. */
+		if (sidecar->weights->warning == 0)
+			sidecar->weights->warning = 1;
 	}
 }
 

@@ -264,8 +264,8 @@ on_eof(struct stream *s, void *arg)
 	struct side	*from = arg;
 
 	(void)s;
-	from->eof = true;
 	note_response(from, NULL);
+	from->eof = true;
 	stream_shutdown(from->other->stream);
 	relay_review(from->relay);
 }
@@ -342,12 +342,6 @@ void
 relay_on_response(struct relay *r, relay_response_fn *fn)
 {
 	r->responded = fn;
-}
-
-bool
-relay_net_ended_first(const struct relay *r)
-{
-	return r->net.eof && !r->local.eof;
 }
 
 void

@@ -43,8 +43,6 @@ void relay_on_end(struct relay *, relay_fn *, void *arg);
  */
 typedef void relay_response_fn(const char *error, void *arg);
 void relay_on_response(struct relay *, relay_response_fn *);
-/* Returns true if the network side has ended, and the local side has not. */
-bool relay_net_ended_first(const struct relay *);
 /*
  * Passes failures on as TCP would.  The other side receives what was sent
  * before, such as the response of a server that has not read the whole

@@ -21,8 +21,6 @@
 #define ATTEMPTS_MAX	5
 /* A later reset ends a connection that was idle, and is no refusal. */
 #define REFUSAL_MS	10000
-/* Consul and Envoy report a dead application with an orderly end this soon. */
-#define HANGUP_MS	1000
 
 static void fail_attempt(struct engine_conn *, enum path_stage, const char *);
 static size_t count_instances(const struct engine_listener *);
@@ -59,19 +57,6 @@ record_failed_instance(struct engine_conn *conn)
 	str_set(&listener->path.status.error_node, conn->instance.node);
 }
 
-/*
- * Returns true if a peer that does not confirm seems to have no application.
- * A denial is no failure of the instance, and so must not start a failover.
- */
-static bool
-seems_dead(const struct engine_conn *conn, const char *error, uint64_t age_ms)
-{
-	if (conn->unconfirmed == NULL || mtls_was_denied(conn->unconfirmed))
-		return false;
-	return error != NULL ? age_ms < REFUSAL_MS :
-	    age_ms < HANGUP_MS && relay_net_ended_first(conn->relay);
-}
-
 static void
 record_refusal(struct engine_conn *conn, const char *error)
 {
@@ -82,7 +67,12 @@ record_refusal(struct engine_conn *conn, const char *error)
 	record_failed_instance(conn);
 }
 
-/* A denial and a failure to reach the application come after the handshake. */
+/*
+ * A denial and a failure to reach the application come after the handshake.  A
+ * peer that does not confirm reports the latter with a reset.  An orderly end
+ * is no sign of it, because some protocols have no response.  A denial is no
+ * failure of the instance, and so must not start a failover.
+ */
 static void
 on_response(const char *error, void *arg)
 {
@@ -90,13 +80,17 @@ on_response(const char *error, void *arg)
 	struct engine_listener	*listener = listener_of(conn);
 	uint64_t		 now = ev_now(conn->sidecar->engine->ev);
 
-	if (listener != NULL && seems_dead(conn, error, now - conn->secured_ms))
-		balance_avoid(&listener->balance, conn->instance.address, now);
-	if (error == NULL)
+	if (error == NULL) {
 		engine_path_passed(listener, PATH_RESPONSE,
 		    conn->instance.address);
-	else if (now - conn->secured_ms < REFUSAL_MS)
-		record_refusal(conn, error);
+		return;
+	}
+	if (now - conn->secured_ms >= REFUSAL_MS)
+		return;
+	if (listener != NULL && conn->unconfirmed != NULL &&
+	    !mtls_was_denied(conn->unconfirmed))
+		balance_avoid(&listener->balance, conn->instance.address, now);
+	record_refusal(conn, error);
 }
 
 static void
