@@ -35,6 +35,7 @@ static const struct {
 } arguments[] = {
 	{ "acl service-token", 1, NAME_SERVICE },
 	{ "force-leave", 1, NAME_NODE },
+	{ "health", 1, NAME_SERVICE },
 	{ "intention check", 2, NAME_SERVICE },
 	{ "intention create", 2, NAME_SERVICE },
 	{ "intention delete", 2, NAME_SERVICE },

@@ -28,6 +28,7 @@ int cmd_config_write(struct ctl *, int, char **);
 int cmd_event(struct ctl *, int, char **);
 int cmd_exec(struct ctl *, int, char **);
 int cmd_force_leave(struct ctl *, int, char **);
+int cmd_health(struct ctl *, int, char **);
 int cmd_history(struct ctl *, int, char **);
 int cmd_info(struct ctl *, int, char **);
 int cmd_join(struct ctl *, int, char **);

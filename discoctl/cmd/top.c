@@ -18,6 +18,7 @@
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/healthy.h"
 #include "discoctl/lib/history_format.h"
 #include "discoctl/lib/permission.h"
 
@@ -246,12 +247,11 @@ members(const struct top *t)
 }
 
 static void
-service_rows(struct table *tab, const struct json *list, bool well,
-    size_t *left, size_t *more)
+service_rows(struct table *tab, const struct json *list,
+    const struct json *excluded, bool well, size_t *left, size_t *more)
 {
-	const struct json	*s, *nodes, *n;
-	long long		 warning, critical;
-	size_t			 count;
+	const struct json	*s;
+	long long		 warning, critical, all, out;
 
 	for (s = list; s != NULL; s = s->next) {
 		warning = number_of(s, "ChecksWarning");
@@ -263,36 +263,64 @@ service_rows(struct table *tab, const struct json *list, bool well,
 			continue;
 		}
 		--*left;
-		nodes = json_get(s, "Nodes");
-		for (count = 0, n = nodes == NULL ? NULL : nodes->child;
-		    n != NULL; n = n->next)
-			count++;
-		table_row(tab, "%s\t%s\t%zu\t%lld\t%lld\t%lld",
+		all = number_of(s, "InstanceCount");
+		out = healthy_seek_count(&excluded, text_of(s, "Name"));
+		table_row(tab, "%s\t%s\t%lld of %lld\t%lld\t%lld\t%lld",
 		    text_of(s, "Name"), critical > 0 ? HEALTH_CRITICAL :
-		    warning > 0 ? HEALTH_WARNING : HEALTH_PASSING, count,
+		    warning > 0 ? HEALTH_WARNING : HEALTH_PASSING,
+		    out < all ? all - out : 0, all,
 		    number_of(s, "ChecksPassing"), warning, critical);
 	}
+}
+
+/* Reads the totals of the unhealthy instances.  Returns -1 after an error. */
+static int
+get_excluded(const struct top *t, const struct json *list, struct answer *ans)
+{
+	enum healthy_rule	 rule = HEALTHY_AS_DNS;
+	long long		 warning = 0, critical = 0;
+	char			*path;
+	bool			 strict;
+
+	for (; list != NULL; list = list->next) {
+		warning += number_of(list, "ChecksWarning");
+		critical += number_of(list, "ChecksCritical");
+	}
+	strict = warning > 0 && !healthy_accepts(t->c, &rule, HEALTHY_WARNING);
+	if (critical == 0 && !strict)
+		return 0;
+	path = xstrdup("/v1/internal/ui/services");
+	add_param(&path, "filter", strict ? HEALTHY_FILTER_FAILING :
+	    HEALTHY_FILTER_CRITICAL);
+	(void)get(t, path, ans);
+	free(path);
+	return ans->json == NULL ? -1 : 0;
 }
 
 static void
 services(const struct top *t)
 {
-	struct answer		 ans;
+	struct answer		 ans, excluded = { 0 };
 	const struct json	*list = get(t, "/v1/internal/ui/services",
 				    &ans), *s;
 	struct table		*tab = table_new(TABLE_GAP);
-	size_t			 left = t->rows, more = 0, n = 0;
+	size_t			 left = t->screen ? t->rows : SIZE_MAX;
+	size_t			 more = 0, n = 0;
 	char			 text[64];
 
 	list = list == NULL ? NULL : list->child;
+	if (get_excluded(t, list, &excluded) == -1)
+		list = NULL;
 	for (s = list; s != NULL; s = s->next)
 		n++;
 	snprintf(text, sizeof(text), "Services: %zu", n);
 	title(t, text);
-	table_row(tab, "Service\tState\tNodes\tPassing\tWarning\tCritical");
-	service_rows(tab, list, false, &left, &more);
-	service_rows(tab, list, true, &left, &more);
+	table_row(tab, "Service\tState\tHealthy\tPassing\tWarning\tCritical");
+	s = excluded.json == NULL ? NULL : excluded.json->child;
+	service_rows(tab, list, s, false, &left, &more);
+	service_rows(tab, list, s, true, &left, &more);
 	show_list(t, tab, more);
+	answer_free(&excluded);
 	answer_free(&ans);
 }
 

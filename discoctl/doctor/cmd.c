@@ -52,6 +52,7 @@ explain_from_record(struct condition_report *r)
 	    (unsigned long)st.st_uid,
 	    dur_format((ev_wall_ns() / NS_PER_S - st.st_ctime) * NS_PER_S, age,
 	    sizeof(age)), reason);
+	conditions_date(r, st.st_ctime * NS_PER_S);
 	free(reason);
 	return true;
 }
@@ -271,7 +272,7 @@ print_condition(const struct condition *x)
 	print_field("Guess:", x->guess);
 	print_field("Fix:", x->fix);
 	print_field("Manual:", x->page);
-	if (age_s >= 60)
+	if (gotime_ns(&x->since) != 0 && age_s >= 60)
 		print_field("For:", dur_format(age_s * NS_PER_S, age,
 		    sizeof(age)));
 }

@@ -10,6 +10,8 @@
 #include "common/model/sidecar_def.h"
 #include "discoctl/doctor/failing.h"
 #include "discoctl/lib/conditions.h"
+#include "discoctl/lib/healthy.h"
+#include "discoctl/lib/since.h"
 
 #define SUMMARIES	"/v1/internal/ui/services?stale&"
 /*
@@ -21,6 +23,7 @@
 			    "%20matches%20%22%5E_(node%7Cservice)_maintenance%22"
 #define TOTALS_PATH	SUMMARIES "health=critical&rows=100000"
 #define NAMED_MAX	5
+#define UNDATED		INT64_MAX	/* No instance has the state. */
 
 struct group {
 	const char	*name[NAMED_MAX];
@@ -31,16 +34,6 @@ struct group {
 struct summaries {
 	const struct json	*critical, *failing, *totals;
 };
-
-/* Returns a service's number of instances, and advances the list to it. */
-static int64_t
-seek_count(const struct json **row, const char *name)
-{
-	while (*row != NULL && strcmp(text_of(*row, "Name"), name) < 0)
-		*row = (*row)->next;
-	return str_equal(text_of(*row, "Name"), name) ?
-	    number_of(*row, "InstanceCount") : 0;
-}
 
 /*
  * Servers have their own findings.  A sidecar is critical whenever its
@@ -55,8 +48,8 @@ is_explained(struct summaries lists, const char *name, int64_t critical)
 	if (!intention_is_sidecar(name))
 		return strcmp(name, "consul") == 0;
 	owner = xstrndup(name, strlen(name) - strlen(SIDECAR_SUFFIX));
-	found = seek_count(&lists.failing, owner) > 0 ||
-	    seek_count(&lists.critical, owner) >= critical;
+	found = healthy_seek_count(&lists.failing, owner) > 0 ||
+	    healthy_seek_count(&lists.critical, owner) >= critical;
 	free(owner);
 	return found;
 }
@@ -83,29 +76,66 @@ put_group(struct wbuf *b, const struct group *g, const char *state)
 	wb_str(b, ".");
 }
 
+/* Lowers *oldest to the time of each instance of a service in the state. */
+static void
+date_service(struct ctl *c, const struct since *history, const char *name,
+    enum healthy_state state, int64_t *oldest)
+{
+	const struct json *cause;
+	struct answer list;
+	char *escaped = escape(name), *path;
+	int64_t at;
+
+	xasprintf(&path, "/v1/health/service/%s?stale", escaped);
+	add_param(&path, "filter", HEALTHY_FILTER_CRITICAL);
+	(void)request(c, "GET", path, NULL, NULL, &list);
+	for (const struct json *j = list.json == NULL ? NULL : list.json->child;
+	    j != NULL; j = j->next)
+		if (healthy_instance_state(j) == state &&
+		    (at = since_instance(history, j, &cause)) < *oldest)
+			*oldest = at;
+	answer_free(&list);
+	free(path);
+	free(escaped);
+}
+
+/* Returns the oldest time among the named services, or UNDATED. */
+static int64_t
+date_group(struct ctl *c, const struct since *history, const struct group *g,
+    enum healthy_state state, int64_t oldest)
+{
+	for (size_t i = 0; i < g->n && i < NAMED_MAX; i++)
+		date_service(c, history, g->name[i], state, &oldest);
+	return oldest;
+}
+
 /* Adds the condition unless its text is empty, and frees the text. */
 static void
 put_condition(struct condition_report *r, enum condition_kind kind,
-    const char *subject, struct wbuf *b)
+    const char *subject, int64_t since, struct wbuf *b)
 {
-	if (b->len > 0)
+	if (b->len > 0) {
 		conditions_add(r, kind, subject, "%.*s", (int)b->len,
 		    (const char *)b->p);
+		conditions_date(r, since == UNDATED ? 0 : since);
+	}
 	wb_free(b);
 }
 
 static void
-summarize(const struct summaries *lists, struct condition_report *r)
+summarize(struct ctl *c, const struct summaries *lists,
+    const struct since *history, struct condition_report *r)
 {
 	struct group down = { 0 }, impaired = { 0 }, planned = { 0 };
 	struct summaries at = *lists;
 	struct wbuf b;
+	int64_t since;
 
 	for (const struct json *s = lists->critical; s != NULL; s = s->next) {
 		const char *name = text_of(s, "Name");
 		int64_t critical = number_of(s, "InstanceCount");
-		int64_t failing = seek_count(&at.failing, name);
-		int64_t all = seek_count(&at.totals, name);
+		int64_t failing = healthy_seek_count(&at.failing, name);
+		int64_t all = healthy_seek_count(&at.totals, name);
 
 		if (all == 0 || is_explained(*lists, name, critical))
 			continue;
@@ -119,12 +149,18 @@ summarize(const struct summaries *lists, struct condition_report *r)
 	wb_init(&b, 0);
 	put_group(&b, &down, "no healthy instance");
 	put_group(&b, &impaired, "some failing instances");
+	since = date_group(c, history, &down, HEALTHY_CRITICAL, UNDATED);
+	since = date_group(c, history, &impaired, HEALTHY_CRITICAL, since);
+	if (since == UNDATED)
+		since = date_group(c, history, &down, HEALTHY_MAINTENANCE,
+		    UNDATED);
 	put_condition(r, CONDITION_SERVICES_FAILING,
-	    down.n > 0 ? down.name[0] : impaired.name[0], &b);
+	    down.n > 0 ? down.name[0] : impaired.name[0], since, &b);
 	wb_init(&b, 0);
 	put_group(&b, &planned, "some instances in maintenance");
+	since = date_group(c, history, &planned, HEALTHY_MAINTENANCE, UNDATED);
 	put_condition(r, CONDITION_SERVICES_IN_MAINTENANCE, planned.name[0],
-	    &b);
+	    since, &b);
 }
 
 /* Returns the first row, or NULL.  The caller frees the response. */
@@ -145,6 +181,8 @@ failing_report(struct ctl *c, const struct json *self,
 	const struct json *server;
 	struct summaries lists;
 	struct answer critical, failing = { 0 }, totals = { 0 };
+	struct answer history = { 0 };
+	struct since since;
 
 	server = json_get(json_get(self, "Config"), "Server");
 	if (server == NULL || !server->truth || conditions_show_outage(r))
@@ -152,9 +190,14 @@ failing_report(struct ctl *c, const struct json *self,
 	if ((lists.critical = fetch(c, CRITICAL_PATH, &critical, r)) != NULL) {
 		lists.failing = fetch(c, FAILING_PATH, &failing, r);
 		lists.totals = fetch(c, TOTALS_PATH, &totals, r);
+		(void)request(c, "GET", "/v1/disco/history?stale", NULL, NULL,
+		    &history);
+		since_init(&since, history.json);
 		if (failing.json != NULL)
-			summarize(&lists, r);
+			summarize(c, &lists, &since, r);
+		since_clear(&since);
 	}
+	answer_free(&history);
 	answer_free(&totals);
 	answer_free(&failing);
 	answer_free(&critical);

@@ -7,6 +7,7 @@
 #include "discoctl/doctor/removed.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/removals.h"
+#include "discoctl/lib/since.h"
 
 #define FINDINGS_MAX	5
 
@@ -34,6 +35,7 @@ add_finding(struct condition_report *r, const struct removal *gone)
 
 	conditions_add(r, CONDITION_SERVICE_DEREGISTERED, gone->service,
 	    "%s The service has no other instance.", text);
+	conditions_date(r, since_parse(gone->time));
 	if (gone->by_agent)
 		conditions_advise(r, "If it is still needed, register it "
 		    "again. If a file defines it, run on {}: discoctl reload",

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/net/ev.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/installation.h"
 
@@ -131,7 +131,7 @@ void
 conditions_add(struct condition_report *r, enum condition_kind kind,
     const char *subject, const char *fmt, ...)
 {
-	struct condition	c = { .since = gotime_of(ev_wall_ns()) };
+	struct condition	c = { 0 };
 	va_list			ap;
 
 	c.kind = xstrdup(condition_name(kind));
@@ -151,6 +151,13 @@ conditions_advise(struct condition_report *r, const char *text,
 
 	free(last->fix);
 	last->fix = condition_text(text, first, second);
+}
+
+void
+conditions_date(struct condition_report *r, int64_t since)
+{
+	r->conditions.item[r->conditions.n - 1].since =
+	    gotime_of(since / NS_PER_S * NS_PER_S);
 }
 
 void

@@ -32,6 +32,8 @@ void conditions_add(struct condition_report *, enum condition_kind,
 /* Replaces the fix of the finding that was added last; see condition_text(). */
 void conditions_advise(struct condition_report *, const char *text,
     const char *first, const char *second);
+/* Sets the time of that finding, which is otherwise unknown; see since.h. */
+void conditions_date(struct condition_report *, int64_t since);
 /* Warns on standard error if this node has signs of a second cluster. */
 void conditions_warn_of_split(struct ctl *);
 

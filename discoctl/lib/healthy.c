@@ -33,6 +33,14 @@ healthy_check_state(const struct json *check)
 	    HEALTHY_MAINTENANCE : HEALTHY_CRITICAL;
 }
 
+bool
+healthy_covers_host(const struct json *check)
+{
+	const char *id = text_of(check, "CheckID");
+
+	return str_equal(id, SERF_HEALTH) || str_equal(id, NODE_MAINTENANCE);
+}
+
 enum healthy_state
 healthy_instance_state(const struct json *row)
 {
@@ -81,7 +89,7 @@ healthy_add_target(const struct ctl *c, char **path)
 	add_param(path, c->target.stale ? "stale" : "consistent", "");
 }
 
-/* An agent without ACLs lists all members, and servers have a tag for theirs. */
+/* An agent without ACLs lists all members.  A tag shows if servers have any. */
 static bool
 servers_lack_acls(struct ctl *c)
 {
@@ -220,6 +228,15 @@ healthy_fetch(struct ctl *c, const struct healthy_query *q, const char *what,
 	answer_free(&list);
 	free(path);
 	return rc;
+}
+
+int64_t
+healthy_seek_count(const struct json **row, const char *name)
+{
+	while (*row != NULL && strcmp(text_of(*row, "Name"), name) < 0)
+		*row = (*row)->next;
+	return str_equal(text_of(*row, "Name"), name) ?
+	    number_of(*row, "InstanceCount") : 0;
 }
 
 enum healthy_verdict

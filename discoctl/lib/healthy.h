@@ -21,7 +21,14 @@ enum healthy_state {
 	HEALTHY_PASSING, HEALTHY_WARNING, HEALTHY_CRITICAL, HEALTHY_MAINTENANCE
 };
 
+/* These filters select the instances that have such a check. */
+#define HEALTHY_FILTER_CRITICAL	"Checks.Status == critical"
+#define HEALTHY_FILTER_FAILING	HEALTHY_FILTER_CRITICAL \
+				" or Checks.Status == warning"
+
 enum healthy_state healthy_check_state(const struct json *check);
+/* Returns true for the checks of a host's membership and of its maintenance. */
+bool healthy_covers_host(const struct json *check);
 /* Returns the state of a row of /v1/health/service. */
 enum healthy_state healthy_instance_state(const struct json *row);
 
@@ -77,6 +84,11 @@ struct healthy_count healthy_count_rows(struct ctl *,
 /* Does both.  It returns -1 after an error, which it prints as request(). */
 int healthy_fetch(struct ctl *, const struct healthy_query *, const char *what,
     struct healthy_count *);
+/*
+ * Returns a service's number of instances in /v1/internal/ui/services, which is
+ * sorted by name, and advances the list to that service.
+ */
+int64_t healthy_seek_count(const struct json **row, const char *name);
 /*
  * Decides whether at least min instances are healthy.  A stale list never gives
  * a yes.  A shortened list never gives a no, and it gives a yes only if the

@@ -27,24 +27,19 @@ run_of(const struct why_facts *f, const struct json *check)
 	return why_row(f->runs, "CheckID", text_of(check, "CheckID"));
 }
 
-void
-why_put_since(struct wbuf *b, const char *at)
-{
-	if (strlen(at) >= 19)
-		wb_printf(b, " since %.10s %.8s%s", at, at + 11,
-		    at[strlen(at) - 1] == 'Z' ? " UTC" : "");
-}
-
+/* Without a history, an agent still knows when its own check last changed. */
 static void
-put_last_change(struct wbuf *b, const struct json *run)
+put_since(struct wbuf *b, const struct why_facts *f, const struct json *check)
 {
-	const struct json	*j, *last = NULL;
+	const struct json	*j = NULL;
+	int64_t			 last = since_check(&f->since, check);
 
-	for (j = first(json_get(run, "Changes")); j != NULL; j = j->next)
-		if (last == NULL || strcmp(text_of(j, "At"),
-		    text_of(last, "At")) > 0)
-			last = j;
-	why_put_since(b, text_of(last, "At"));
+	if (last == 0)
+		j = first(json_get(run_of(f, check), "Changes"));
+	for (; j != NULL; j = j->next)
+		if (since_parse(text_of(j, "At")) > last)
+			last = since_parse(text_of(j, "At"));
+	since_put(b, last);
 }
 
 /* Does the catalog have another status than the agent that runs the check? */
@@ -83,8 +78,10 @@ put_maintenance(struct wbuf *b, const struct why_facts *f,
 	const char		*node = text_of(check, "Node");
 	const struct json	*run = run_of(f, check);
 
-	wb_printf(b, "%s is in maintenance: %s", service == NULL ? node :
-	    f->name->kind == WHY_NODE ? service : "it",
+	wb_printf(b, "%s is in maintenance", service == NULL ? node :
+	    f->name->kind == WHY_NODE ? service : "it");
+	put_since(b, f, check);
+	wb_printf(b, ": %s",
 	    str_or(text_of(check, "Notes"), "no reason given"));
 	if (run != NULL && put_end(b, f, run))
 		return;
@@ -107,6 +104,10 @@ put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
 		wb_printf(b,
 		    "%s has failed: the other nodes cannot reach its agent",
 		    text_of(check, "Node"));
+		if (since_check(&f->since, check) != 0) {
+			wb_str(b, "; it has been down");
+			put_since(b, f, check);
+		}
 		return;
 	}
 	if (strcmp(id, NODE_MAINTENANCE) == 0) {
@@ -125,8 +126,7 @@ put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
 		    "agent's current status (%s)", text_of(run, "Status"));
 		return;
 	}
-	if (run != NULL)
-		put_last_change(b, run);
+	put_since(b, f, check);
 	output += strspn(output, " \t\r\n");
 	n = strcspn(output, "\r\n");
 	if (n > 0)

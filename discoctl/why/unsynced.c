@@ -95,7 +95,7 @@ why_judge_unsynced(const struct why_facts *f, struct why *w)
 		    "registered on %s, but the servers rejected the "
 		    "registration", f->asked, f->node);
 		wb_init(&since, 0);
-		why_put_since(&since, text_of(u, "Since"));
+		since_put(&since, since_parse(text_of(u, "Since")));
 		why_hint(w, "%s (%s \"%s\" on %s, unsynced%.*s)",
 		    text_of(u, "Why"), text_of(u, "Kind"), text_of(u, "ID"),
 		    f->node, (int)since.len, (const char *)since.p);

@@ -1,0 +1,484 @@
+/*
+ * The report of "health"; see health_report.h.
+ *
+ * The overview starts from the checks that do not pass.  It then reads only
+ * their nodes, the failing instances of their services, and the totals.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/model/check_kind.h"
+#include "common/types/names.h"
+#include "discoctl/cmd/health_report.h"
+#include "discoctl/lib/since.h"
+
+#define NAMED_MAX	3	/* services in the reason of a node's check */
+
+struct failure {
+	const char		*node, *id;
+	const struct json	*check;
+};
+
+struct survey {
+	struct ctl			*ctl;
+	const struct health_request	*request;
+	struct health_report		*report;
+	bool				 failed;
+	enum healthy_rule		 rule;
+	struct since			 since;
+	struct {
+		struct failure	*item;
+		size_t		 n;
+		bool		 set;
+	}				 failures;	/* by node and ID */
+};
+
+static const struct json *
+first_of(const struct json *list)
+{
+	return list == NULL ? NULL : list->child;
+}
+
+/* ---- requests ---- */
+
+static char *
+path_of(const struct survey *s, const char *start, const char *name)
+{
+	char *path, *escaped = escape(name);
+
+	xasprintf(&path, "%s%s", start, escaped);
+	free(escaped);
+	healthy_add_target(s->ctl, &path);
+	return path;
+}
+
+/*
+ * Returns a copy of the response, whose content the report owns.  After a
+ * failure, all responses are empty.  It frees the path.
+ */
+static struct answer
+get(struct survey *s, char *path)
+{
+	const char *what = s->request->what;
+	struct answer response = { 0 };
+
+	if (!s->failed) {
+		(void)(what != NULL ? request : request_any)(s->ctl, "GET",
+		    path, NULL, what, &response);
+		s->failed = response.json == NULL;
+		s->report->refused = response.status >= 400 &&
+		    response.status < 500 && response.status != 429;
+		if (s->failed && response.status == 200 && what != NULL) {
+			say_what(what);
+			fprintf(stderr, "the response is not JSON\n");
+		}
+		*(struct answer *)VEC_ADD(&s->report->responses) = response;
+	}
+	free(path);
+	return response;
+}
+
+/* Like get(), for the list whose change ends a wait. */
+static struct answer
+get_watched(struct survey *s, char *path)
+{
+	struct answer response;
+	char text[32];
+
+	if (s->request->index != 0) {
+		snprintf(text, sizeof(text), "%llu", s->request->index);
+		add_param(&path, "index", text);
+		snprintf(text, sizeof(text), "%lldms",
+		    s->request->wait_ns / NS_PER_MS + 1);
+		add_param(&path, "wait", text);
+	}
+	response = get(s, path);
+	s->report->index = response.index;
+	return response;
+}
+
+/* Consul has no history, so a failure only leaves the times unknown. */
+static void
+get_history(struct survey *s)
+{
+	struct answer history;
+	char *path = path_of(s, "/v1/disco/history", "");
+
+	if (s->request->query.service != NULL)
+		add_param(&path, "service", s->request->query.service);
+	if (!s->failed &&
+	    request(s->ctl, "GET", path, NULL, NULL, &history) == 0) {
+		since_init(&s->since, history.json);
+		*(struct answer *)VEC_ADD(&s->report->responses) = history;
+	}
+	free(path);
+}
+
+/* ---- rows ---- */
+
+static void
+put_reason(struct wbuf *b, const struct json *check)
+{
+	const char *text = text_of(check, "Output");
+
+	if (healthy_check_state(check) == HEALTHY_MAINTENANCE)
+		text = text_of(check, "Notes");
+	else if (healthy_covers_host(check))
+		text = "the other nodes cannot reach its agent";
+	text += strspn(text, " \t\r\n");
+	if (*text == '\0')
+		wb_printf(b, "check \"%s\" has no output",
+		    text_of(check, "CheckID"));
+	else
+		wb_printf(b, "%.*s", check_reason_len(text), text);
+}
+
+/* The row is valid until the next one is added. */
+static struct health_row *
+add_instance(struct survey *s, const struct json *instance)
+{
+	struct health_row *row = VEC_ADD(&s->report->rows);
+	const struct json *cause;
+	struct wbuf b;
+
+	row->node = json_get(instance, "Node");
+	row->service = json_get(instance, "Service");
+	row->node_name = text_of(row->node, "Node");
+	row->id = text_of(row->service, "ID");
+	row->state = healthy_instance_state(instance);
+	row->since = since_instance(&s->since, instance, &cause);
+	wb_init(&b, 0);
+	if (cause != NULL && *text_of(cause, "ServiceID") == '\0')
+		wb_printf(&b, "%s: ", healthy_covers_host(cause) ?
+		    row->node_name : text_of(cause, "CheckID"));
+	if (cause != NULL)
+		put_reason(&b, cause);
+	row->reason = wb_detach_str(&b);
+	return row;
+}
+
+/* Appends the number of a node's instances, and their first services. */
+static void
+put_affected(struct wbuf *b, const struct json *services)
+{
+	struct strs names = { 0 };
+	size_t n = 0;
+	bool more = false;
+
+	for (const struct json *j = first_of(services); j != NULL;
+	    j = j->next, n++) {
+		if (strs_has(&names, text_of(j, "Service")))
+			continue;
+		if (names.n < NAMED_MAX)
+			strs_add(&names, text_of(j, "Service"));
+		else
+			more = true;
+	}
+	if (n == 0)
+		return;
+	wb_printf(b, " (%zu instance%s of", n, n == 1 ? "" : "s");
+	for (size_t i = 0; i < names.n; i++)
+		wb_printf(b, "%s %s", i > 0 ? "," : "", names.item[i]);
+	wb_str(b, more ? " and others)" : ")");
+	strs_clear(&names);
+}
+
+static void
+add_node_check(struct survey *s, const struct failure *f)
+{
+	const struct json *node = get(s, path_of(s, "/v1/catalog/node/",
+	    f->node)).json;
+	struct health_row *row = VEC_ADD(&s->report->rows);
+	struct wbuf b;
+
+	row->node = json_get(node, "Node");
+	row->node_name = f->node;
+	row->id = f->id;
+	row->state = healthy_check_state(f->check);
+	row->since = since_check(&s->since, f->check);
+	wb_init(&b, 0);
+	put_reason(&b, f->check);
+	if (row->state != HEALTHY_WARNING)
+		put_affected(&b, json_get(node, "Services"));
+	row->reason = wb_detach_str(&b);
+}
+
+static int
+compare_rows(const void *left, const void *right)
+{
+	const struct health_row *a = left, *b = right;
+	int d = (a->service == NULL) - (b->service == NULL);
+
+	if (d == 0)
+		d = strcmp(text_of(a->service, "Service"),
+		    text_of(b->service, "Service"));
+	if (d == 0)
+		d = strcmp(a->node_name, b->node_name);
+	return d != 0 ? d : strcmp(a->id, b->id);
+}
+
+/* ---- one service ---- */
+
+static void
+survey_service(struct survey *s)
+{
+	const struct healthy_query *q = &s->request->query;
+	struct health_report *r = s->report;
+	const struct answer list = get_watched(s, healthy_path(s->ctl, q));
+
+	if (s->failed)
+		return;
+	r->count = healthy_count_rows(s->ctl, q, &list);
+	r->verdict = healthy_at_least(&r->count, s->request->min);
+	if (r->count.total > 0)
+		get_history(s);
+	for (const struct json *j = first_of(list.json); j != NULL;
+	    j = j->next) {
+		struct health_row *row = add_instance(s, j);
+
+		row->healthy = r->count.healthy;
+		row->total = r->count.total;
+	}
+}
+
+/* ---- the overview ---- */
+
+static int
+compare_failures(const void *left, const void *right)
+{
+	const struct failure *a = left, *b = right;
+	int d = strcasecmp(a->node, b->node);
+
+	return d != 0 ? d : strcasecmp(a->id, b->id);
+}
+
+static void
+add_failures(struct survey *s, const struct json *checks)
+{
+	for (const struct json *j = first_of(checks); j != NULL; j = j->next)
+		*(struct failure *)VEC_ADD(&s->failures) = (struct failure){
+		    text_of(j, "Node"), text_of(j, "CheckID"), j };
+}
+
+/* Returns the check if it is critical, or NULL. */
+static const struct json *
+find_critical(const struct survey *s, const char *node, const char *id)
+{
+	const struct failure key = { .node = node, .id = id };
+	const struct failure *f = bsearch(&key, s->failures.item,
+	    s->failures.n, sizeof(key), compare_failures);
+
+	return f != NULL && healthy_check_state(f->check) != HEALTHY_WARNING ?
+	    f->check : NULL;
+}
+
+/* Returns the check whose row stands for everything on a node, or NULL. */
+static const struct json *
+find_cover(const struct survey *s, const char *node)
+{
+	const struct json *check = find_critical(s, node, NODE_MAINTENANCE);
+
+	return check != NULL ? check : find_critical(s, node, SERF_HEALTH);
+}
+
+/* A sidecar is critical whenever its instance is in maintenance. */
+static void
+inherit_maintenance(const struct survey *s, struct health_row *row)
+{
+	const struct json *check;
+	struct wbuf b;
+	char *id;
+
+	xasprintf(&id, SERVICE_MAINTENANCE "%s", text_of(json_get(row->service,
+	    "Proxy"), "DestinationServiceID"));
+	check = find_critical(s, row->node_name, id);
+	free(id);
+	if (check == NULL || row->state != HEALTHY_CRITICAL)
+		return;
+	row->state = HEALTHY_MAINTENANCE;
+	row->since = since_check(&s->since, check);
+	wb_init(&b, 0);
+	put_reason(&b, check);
+	free(row->reason);
+	row->reason = wb_detach_str(&b);
+}
+
+static bool
+has_own_failure(const struct json *instance)
+{
+	for (const struct json *j = first_of(json_get(instance, "Checks"));
+	    j != NULL; j = j->next)
+		if (*text_of(j, "ServiceID") != '\0' &&
+		    healthy_check_state(j) != HEALTHY_PASSING)
+			return true;
+	return false;
+}
+
+static void
+add_service(struct survey *s, const char *name, size_t total)
+{
+	struct health_report *r = s->report;
+	char *path = path_of(s, "/v1/health/service/", name);
+	size_t start = r->rows.n, failing = 0, excluded = 0;
+
+	add_param(&path, "filter", HEALTHY_FILTER_FAILING);
+	for (const struct json *j = first_of(get(s, path).json); j != NULL;
+	    j = j->next) {
+		/* The totals count each spelling of a name separately. */
+		if (!str_equal(text_of(json_get(j, "Service"), "Service"),
+		    name))
+			continue;
+		failing++;
+		excluded += !healthy_accepts(s->ctl, &s->rule,
+		    healthy_instance_state(j));
+		if (has_own_failure(j) &&
+		    find_cover(s, text_of(json_get(j, "Node"), "Node")) == NULL)
+			inherit_maintenance(s, add_instance(s, j));
+	}
+	/* The catalog may have changed since the totals were read. */
+	if (total < failing)
+		total = failing;
+	for (size_t i = start; i < r->rows.n; i++) {
+		r->rows.item[i].healthy = total - excluded;
+		r->rows.item[i].total = total;
+	}
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Stores the totals of the services whose worst check has this status. */
+static void
+get_totals(struct survey *s, const char *status, const struct strs *names,
+    size_t *totals)
+{
+	char *path = path_of(s, "/v1/internal/ui/services", "");
+
+	add_param(&path, "health", status);
+	add_param(&path, "rows", "2147483647");
+	for (const struct json *j = first_of(get(s, path).json); j != NULL;
+	    j = j->next) {
+		const char *name = text_of(j, "Name");
+		char **at = bsearch(&name, names->item, names->n, sizeof(name),
+		    compare_names);
+
+		if (at != NULL)
+			totals[at - names->item] =
+			    (size_t)number_of(j, "InstanceCount");
+	}
+}
+
+/* Sorts the names, and removes repetitions. */
+static void
+make_set(struct strs *names)
+{
+	size_t n = 1;
+
+	qsort(names->item, names->n, sizeof(*names->item), compare_names);
+	for (size_t i = 1; i < names->n; i++)
+		if (str_equal(names->item[i], names->item[n - 1]))
+			free(names->item[i]);
+		else
+			names->item[n++] = names->item[i];
+	names->n = n;
+}
+
+static void
+add_services(struct survey *s, struct strs *names)
+{
+	size_t *totals;
+
+	make_set(names);
+	totals = xcalloc(names->n, sizeof(*totals));
+	get_totals(s, HEALTH_CRITICAL, names, totals);
+	for (size_t i = 0; i < names->n; i++)
+		if (totals[i] == 0) {
+			get_totals(s, HEALTH_WARNING, names, totals);
+			break;
+		}
+	for (size_t i = 0; i < names->n; i++)
+		add_service(s, names->item[i], totals[i]);
+	free(totals);
+}
+
+static void
+add_failure_rows(struct survey *s)
+{
+	struct strs services = { 0 };
+
+	qsort(s->failures.item, s->failures.n, sizeof(*s->failures.item),
+	    compare_failures);
+	get_history(s);
+	for (size_t i = 0; i < s->failures.n; i++) {
+		const struct failure *f = &s->failures.item[i];
+		const struct json *cover = find_cover(s, f->node);
+
+		if (cover != NULL && cover != f->check)
+			continue;
+		if (*text_of(f->check, "ServiceID") == '\0')
+			add_node_check(s, f);
+		else
+			strs_add(&services, text_of(f->check, "ServiceName"));
+	}
+	if (services.n > 0)
+		add_services(s, &services);
+	strs_clear(&services);
+}
+
+static void
+survey_all(struct survey *s)
+{
+	struct health_report *r = s->report;
+	const struct answer critical = get_watched(s,
+	    path_of(s, "/v1/health/state/", HEALTH_CRITICAL));
+
+	add_failures(s, critical.json);
+	add_failures(s, get(s,
+	    path_of(s, "/v1/health/state/", HEALTH_WARNING)).json);
+	if (s->failed)
+		return;
+	r->count.doubts = healthy_doubts(s->ctl, &critical, NULL);
+	if (s->failures.n > 0)
+		add_failure_rows(s);
+	for (size_t i = 0; i < r->rows.n; i++)
+		r->critical += r->rows.item[i].state == HEALTHY_CRITICAL;
+	r->verdict = r->critical > 0 ? HEALTHY_NO :
+	    r->count.doubts != 0 ? HEALTHY_UNKNOWN : HEALTHY_YES;
+}
+
+int
+health_report_fetch(struct ctl *c, const struct health_request *q,
+    struct health_report *r)
+{
+	struct survey s = { .ctl = c, .request = q, .report = r };
+
+	*r = (struct health_report){ 0 };
+	if (q->query.service != NULL)
+		survey_service(&s);
+	else
+		survey_all(&s);
+	if (r->rows.n > 0)
+		qsort(r->rows.item, r->rows.n, sizeof(*r->rows.item),
+		    compare_rows);
+	since_clear(&s.since);
+	free(s.failures.item);
+	return s.failed ? -1 : 0;
+}
+
+void
+health_report_clear(struct health_report *r)
+{
+	for (size_t i = 0; i < r->rows.n; i++)
+		free(r->rows.item[i].reason);
+	for (size_t i = 0; i < r->responses.n; i++)
+		answer_free(&r->responses.item[i]);
+	free(r->rows.item);
+	free(r->responses.item);
+	*r = (struct health_report){ 0 };
+}
