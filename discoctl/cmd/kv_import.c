@@ -1,6 +1,6 @@
 /*
- * kv import: all entries are looked at before the first is written, so that a
- * file with a fault in it leaves nothing behind.
+ * kv import: validates all entries, and then writes them in as few transactions
+ * as possible, so that one rollback can undo them.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -9,11 +9,13 @@
 
 #include "common/base/charset.h"
 #include "common/base/duration.h"
+#include "common/base/shell_word.h"
 #include "common/base/util.h"
 #include "common/model/lease.h"
 #include "discoctl/cmd/cmd.h"
-#include "discoctl/cmd/kv_write.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/installation.h"
+#include "discoctl/lib/key_txn.h"
 #include "discoctl/lib/progress.h"
 
 /* In any spelling: the API's answers can be imported, too. */
@@ -161,36 +163,136 @@ prefixed(const char *prefix, const char *key)
 	return joined;
 }
 
-/* 0, or -1: said why not. */
 static int
-import_one(struct ctl *c, const char *prefix, const struct json *e)
+by_key_and_place(const void *a, const void *b)
 {
-	char		*key = prefixed(prefix, member_text(e, "key"));
-	const char	*flags = member_text(e, "flags");
-	size_t		 len = 0;
-	uint8_t		*value = value_of(e, &len);
-	struct answer	 a;
-	struct key_write w = { .key = key, .value = value, .len = len };
-	char		*params, *what;
-	int		 rc = -1;
+	const struct key_op	*x = *(const struct key_op *const *)a;
+	const struct key_op	*y = *(const struct key_op *const *)b;
+	int			 order = strcmp(x->key, y->key);
 
-	if (*flags == '\0' || strcmp(flags, "0") == 0)
-		params = xstrdup("");
-	else
-		xasprintf(&params, "flags=%s", flags);
-	xasprintf(&what, "Error! Failed writing data for key %s", key);
-	w.params = params;
-	w.ttl = str_or(member_text(e, "ttl"), NULL);
-	if (send_key_write(c, &w, what, &a) == 0) {
-		printf("Imported: %s\n", key);
-		answer_free(&a);
-		rc = 0;
+	return order != 0 ? order : (x > y) - (x < y);
+}
+
+/*
+ * Moves the keys with a TTL to the end, because each needs its own request and
+ * would split the others.  Of a repeated key, only the last entry stays.
+ */
+static void
+arrange(struct key_op *ops, struct key_txn *t)
+{
+	struct key_op	**sorted = xcalloc(t->n + 1, sizeof(struct key_op *));
+	struct key_op	 *last = xcalloc(t->n + 1, sizeof(*last));
+	size_t		  n = 0, expiring = 0;
+
+	for (size_t i = 0; i < t->n; i++)
+		sorted[i] = &ops[i];
+	qsort(sorted, t->n, sizeof(struct key_op *), by_key_and_place);
+	for (size_t i = 1; i < t->n; i++)
+		if (strcmp(sorted[i - 1]->key, sorted[i]->key) == 0)
+			sorted[i - 1]->key = NULL;
+	for (size_t i = 0; i < t->n; i++)
+		if (ops[i].key != NULL && ops[i].ttl != NULL)
+			last[expiring++] = ops[i];
+		else if (ops[i].key != NULL)
+			ops[n++] = ops[i];
+	memcpy(ops + n, last, expiring * sizeof(*last));
+	t->n = n + expiring;
+	free(last);
+	free(sorted);
+}
+
+/* Returns the index of the latest change of any key, or 0 if it is unknown. */
+static unsigned long long
+rollback_index(struct ctl *c)
+{
+	struct answer		 a;
+	unsigned long long	 index = 0;
+	char			*path = xstrdup("/v1/kv/?keys&separator=/");
+
+	if (!str_empty(c->target.datacenter))
+		add_param(&path, "dc", c->target.datacenter);
+	add_param(&path, "consistent", "");
+	/* Consul 1.8, which has no rollback, does not report its ACLs. */
+	if (request(c, "GET", path, NULL, NULL, &a) == 0 &&
+	    a.acls != ACLS_UNKNOWN)
+		index = a.index;
+	answer_free(&a);
+	free(path);
+	return index;
+}
+
+static void
+print_undo(struct ctl *c, const struct key_txn *t, unsigned long long index)
+{
+	const char	*first = t->ops[0].key, *dc = c->target.datacenter;
+	size_t		 len = strlen(first);
+	char		*folder;
+
+	for (size_t i = 0; i < t->done; i++)
+		while (len > 0 && (first[len - 1] != '/' ||
+		    strncmp(first, t->ops[i].key, len) != 0))
+			len--;
+	folder = xstrndup(first, len);
+	fflush(stdout);
+	fprintf(stderr, installation_format("The import was split. If the keys "
+	    "have history, restore their previous values with \"discoctl kv "
+	    "rollback -recurse -index=%llu%s%s %s\".\n"), index,
+	    str_empty(dc) ? "" : " -datacenter=",
+	    str_empty(dc) ? "" : shell_word(dc).text,
+	    shell_operands(str_or(folder, "/"), NULL).text);
+	free(folder);
+}
+
+static bool
+write_keys(struct ctl *c, struct key_txn *t)
+{
+	unsigned long long	index = 0;
+	size_t			shown = 0;
+	bool			good = true;
+
+	/* Consul's transactions would ignore a namespace, and not refuse it. */
+	if (strcmp(str_or(c->target.ns, "default"), "default") != 0)
+		t->ops_max = 1;
+	if (t->n > 1 && advice_wanted(c))
+		index = rollback_index(c);
+	progress_begin("Importing keys");
+	while (good && t->done < t->n) {
+		progress_count(t->done, t->n);
+		good = key_txn_step(c, t);
+		while (shown < t->done)
+			printf("Imported: %s\n", t->ops[shown++].key);
 	}
-	free(what);
-	free(params);
-	free(key);
-	free(value);
-	return rc;
+	if (index != 0 && t->requests > (good ? 1 : 0))
+		print_undo(c, t, index);
+	return good;
+}
+
+static bool
+import_entries(struct ctl *c, const char *prefix, const struct json *list,
+    size_t n)
+{
+	struct key_op	*ops = xcalloc(n + 1, sizeof(*ops));
+	struct key_txn	 t = { .ops = ops, .ops_max = KEY_TXN_OPS };
+	char		**keys = xcalloc(n + 1, sizeof(*keys));
+	bool		 good;
+
+	for (const struct json *e = list->child; e != NULL;
+	    e = e->next, t.n++) {
+		keys[t.n] = prefixed(prefix, member_text(e, "key"));
+		ops[t.n] = (struct key_op){
+			.verb = KEY_SET, .key = keys[t.n],
+			.value = member_text(e, "value"),
+			.ttl = str_or(member_text(e, "ttl"), NULL),
+			.flags = strtoull(member_text(e, "flags"), NULL, 10)
+		};
+	}
+	arrange(ops, &t);
+	good = write_keys(c, &t);
+	for (size_t i = 0; i < n; i++)
+		free(keys[i]);
+	free(keys);
+	free(ops);
+	return good;
 }
 
 static const char *
@@ -251,7 +353,7 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 		  "Write each key below this folder.", NULL },
 		{ 0 }
 	};
-	uint64_t		 done = 0, total = 0;
+	size_t			 total = 0;
 	int			 a, rc;
 
 	if ((a = options(c, opts, argc, argv, &rc)) == -1)
@@ -270,11 +372,8 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 	rc = 0;
 	for (e = tree->child; e != NULL && rc == 0; e = e->next, total++)
 		rc = check_one(e);
-	progress_begin("Importing keys");
-	for (e = tree->child; e != NULL && rc == 0; e = e->next, done++) {
-		progress_count(done, total);
-		rc = import_one(c, prefix, e);
-	}
+	if (rc == 0 && !import_entries(c, prefix, tree, total))
+		rc = -1;
 	json_free(tree);
 	return rc != 0;
 }

@@ -9,10 +9,8 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/lock_proto.h"
+#include "discoctl/lib/key_write.h"
 
-/* Marks keys as this use's; Consul's numbers. */
-#define LOCK_FLAGS	"3304740253564472344"
-#define SEM_FLAGS	"16210313421097356768"
 #define SESSION_TTL	"15s"
 #define RENEW_MS	5000
 #define CONFIRM_S	1

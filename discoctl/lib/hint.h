@@ -20,6 +20,12 @@ struct hint_response {
 	bool		 token_sent;
 };
 
+struct answer;
+struct ctl;
+
+/* Prints a response of request_any() and its hint, as request() would have. */
+void print_response_error(struct ctl *, const char *what, const char *path,
+    const struct answer *);
 char *hint_for_response(const struct hint_response *);
 /* Returns true for the error of a client that shuns all live servers. */
 bool hint_is_shunning(const char *error);

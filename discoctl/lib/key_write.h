@@ -1,10 +1,14 @@
 /*
- * The request that writes a key, for "kv put" and "kv import".
+ * The request that writes one key.
  */
-#ifndef DISCOCTL_CMD_KV_WRITE_H
-#define DISCOCTL_CMD_KV_WRITE_H
+#ifndef DISCOCTL_LIB_KEY_WRITE_H
+#define DISCOCTL_LIB_KEY_WRITE_H
 
 #include <stddef.h>
+
+/* The flags with which Consul's clients mark a lock and a semaphore. */
+#define LOCK_FLAGS	"3304740253564472344"
+#define SEM_FLAGS	"16210313421097356768"
 
 struct answer;
 struct ctl;
