@@ -9,6 +9,7 @@
 
 #include "common/base/util.h"
 #include "discoctl/acl/cmd.h"
+#include "discoctl/apply/cmd.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/commands.h"
 #include "discoctl/complete.h"

@@ -12,6 +12,7 @@
 #include "common/codec/lookalike.h"
 #include "common/codec/loose.h"
 #include "common/entries/config_entry.h"
+#include "common/entries/config_json.h"
 #include "common/entries/config_names.h"
 #include "common/entries/config_validate.h"
 #include "common/schema/walk.h"
@@ -219,6 +220,28 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 	}
 }
 
+static char *
+read_struct(const char *kind, struct schema *s, struct json *tree, void *obj)
+{
+	struct reader	rd = { .kind = kind };
+	char		why[512];
+
+	conform_struct(&rd, s, tree, "");
+	if (rd.error == NULL)
+		rd.error = errors_join(&rd.unknown);
+	strs_clear(&rd.unknown);
+	if (rd.error == NULL && schema_json_decode(s, tree, SJ_FOLD | SJ_DURNUM,
+	    obj, why, sizeof(why), NULL) == -1)
+		rd.error = xstrdup(why);
+	return rd.error;
+}
+
+char *
+config_struct_from_json(struct schema *s, struct json *tree, void *obj)
+{
+	return read_struct("", s, tree, obj);
+}
+
 /* ---- kinds whose fields are not known ---- */
 
 static bool
@@ -278,15 +301,14 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 {
 	const struct config_kind	*k;
 	const struct json		*kind;
-	struct reader			 rd = { 0 };
-	char				 why[512];
+	char				*error;
 
 	memset(e, 0, sizeof(*e));
 	if (tree->type != JSON_OBJECT && tree->type != JSON_NULL) {
-		xasprintf(&rd.error, "'' expected a map, got '%s'",
+		xasprintf(&error, "'' expected a map, got '%s'",
 		    tree->type == JSON_ARRAY ? "slice" :
 		    json_type_name(tree->type));
-		return rd.error;
+		return error;
 	}
 	if ((kind = json_get(tree, "Kind")) == NULL &&
 	    (kind = json_get(tree, "kind")) == NULL)
@@ -295,21 +317,13 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 	if (kind->type != JSON_STRING)
 		return xstrdup("Kind value in payload is not a string");
 	if ((k = config_kind(kind->str))->name == NULL) {
-		xasprintf(&rd.error, ERR_CONFIG_KIND "%s", kind->str);
-		return rd.error;
+		xasprintf(&error, ERR_CONFIG_KIND "%s", kind->str);
+		return error;
 	}
 	if (config_kind_opaque(k))
 		return read_opaque(k->name, tree, e);
-	rd.kind = k->name;
-	conform_struct(&rd, k->schema, tree, "");
-	if (rd.error == NULL)
-		rd.error = errors_join(&rd.unknown);
-	strs_clear(&rd.unknown);
-	if (rd.error == NULL && schema_json_decode(k->schema, tree,
-	    SJ_FOLD | SJ_DURNUM, e, why, sizeof(why), NULL) == -1)
-		rd.error = xstrdup(why);
-	if (rd.error != NULL)
-		return rd.error;
+	if ((error = read_struct(k->name, k->schema, tree, e)) != NULL)
+		return error;
 	str_set(&e->kind, k->name);
 	if (config_is(e, KIND_MESH))
 		str_set(&e->name, KIND_MESH);

@@ -1,0 +1,366 @@
+"""apply_checks.py DISCOCTL FOLDER disco|consul: tests "apply" and "kv import".
+
+It runs beside an agent with ACLs, whose management token is in ADMIN.  It reads
+and prepares the state through the HTTP API.  SEED and ROUNDS set the random part.
+"""
+import base64
+import json
+import os
+import random
+import re
+import shutil
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).parent.parent))
+from told import told  # noqa: E402
+
+PROGRAM, WORK, DISCO = sys.argv[1], Path(sys.argv[2]), sys.argv[3] == "disco"
+ADMIN = os.environ["ADMIN"]
+SITE = WORK / "site"
+LOCK_FLAGS, SEMAPHORE_FLAGS = 3304740253564472344, 16210313421097356768
+READ = 'key_prefix "" { policy = "read" }\n'
+Files = dict[str, str | bytes]
+
+
+def api(method: str, path: str, body: Any = None) -> Any:
+    data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+    request = urllib.request.Request("http://127.0.0.1:8500/v1/" + path, data,
+                                     {"X-Consul-Token": ADMIN}, method=method)
+    try:
+        with urllib.request.urlopen(request) as response:
+            return json.loads(response.read() or "null")
+    except urllib.error.HTTPError as error:
+        if error.code == 404:
+            return None
+        raise RuntimeError(f"{method} {path}: {error.read()!r}") from None
+
+
+def put(key: str, value: bytes, query: str = "") -> None:
+    assert api("PUT", f"kv/{urllib.parse.quote(key)}?{query}", value)
+
+
+def rows(prefix: str = "") -> dict[str, Any]:
+    return {row["Key"]: row for row in api("GET", f"kv/{prefix}?recurse") or []}
+
+
+def values(prefix: str = "") -> dict[str, bytes]:
+    return {key: base64.b64decode(row["Value"] or "") for key, row in rows(prefix).items()}
+
+
+def commits(prefix: str) -> int:
+    return len({row["ModifyIndex"] for row in rows(prefix).values()})
+
+
+def objects() -> dict[str, Any]:
+    """Returns the ModifyIndex of each object, by the name that a plan gives it."""
+    lists = {"policy ": "acl/policies", "role ": "acl/roles", "query ": "query"}
+    for kind in "service-defaults", "service-resolver", "service-router", "service-splitter":
+        lists[f"entry {kind}/"] = "config/" + kind
+    return {label + row["Name"]: row.get("ModifyIndex") or row["RaftIndex"]
+            for label, path in lists.items() for row in api("GET", path) or []}
+
+
+def state() -> tuple[Any, Any]:
+    return rows(), objects()
+
+
+def new_token(name: str, rules: str) -> str:
+    api("PUT", "acl/policy", {"Name": name, "Rules": rules})
+    return api("PUT", "acl/token", {"Policies": [{"Name": name}]})["SecretID"]
+
+
+def write(files: Files) -> None:
+    shutil.rmtree(SITE, ignore_errors=True)
+    for name, content in files.items():
+        (SITE / name).parent.mkdir(parents=True, exist_ok=True)
+        (SITE / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+
+
+def ctl(*args: str, token: str = ADMIN, stdin: str = "") -> tuple[int, str]:
+    result = subprocess.run([PROGRAM, *args], input=stdin, text=True, cwd=WORK,
+                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                            env=os.environ | {"CONSUL_HTTP_TOKEN": token,
+                                              "CONSUL_HTTP_ADDR": "127.0.0.1:8500"})
+    return result.returncode, result.stdout
+
+
+def applies(what: str, status: int, text: str, *args: str, token: str = ADMIN) -> str:
+    got = ctl("apply", *args, "site", token=token)
+    told(got[0] == status and text in got[1], what, (got[0], got[1][-1500:]))
+    return got[1]
+
+
+def refuses(what: str, text: str, *args: str, token: str = ADMIN) -> None:
+    before = state()
+    got = ctl("apply", "-yes", *args, "site", token=token)
+    told(got[0] == 1 and text in got[1] and state() == before, what, got)
+
+
+def settles(what: str, *args: str) -> None:
+    first, after = ctl("apply", "-yes", *args, "site"), state()
+    second = ctl("apply", "-yes", "-diff", *args, "site")
+    told(first[0] == second[0] == 0 and state() == after and
+         re.search("^0 changes", second[1], re.MULTILINE) is not None, what, (first, second))
+
+
+def check_keys() -> None:
+    for key in "shop/beta", "shopping/list", "shop/link", "shop/.hidden", "shop/git/config":
+        put(key, b"old")
+    put("shop/pool", b"a\nb\nc\n", "flags=18446744073709551615")
+    put("shop/free", b"", f"flags={LOCK_FLAGS}")
+    put("shop/slot", b"", f"flags={SEMAPHORE_FLAGS}")
+    put("shop/held", b"", "acquire=" + api("PUT", "session/create", {"Checks": []})["ID"])
+    write({"keys/shop/pool": "a\nsecret\nc\n", "keys/shop/raw": b"\xef\xbb\xbf\0\r\n",
+           "keys/shop/.hidden": "x", ".git/config": "x", "README": "x"})
+    (WORK / "outside").write_text("x")
+    for name, target in (("link", WORK / "outside"), ("git", "../../.git"), ("loop", "."),
+                         ("copy", "raw")):
+        (SITE / "keys/shop" / name).symlink_to(target)
+    os.mkfifo(SITE / "keys/shop/pipe")
+    before = state()
+    plan = applies("a plan has status 2", 2, "4 changes, 0 unchanged. To make them, add -yes.",
+                   "-prune=keys/shop")
+    told(state() == before and "secret" not in plan, "it writes nothing, and hides values", plan)
+    applies("-diff shows the changed lines", 2, "~ key     shop/pool\n    - b\n    + secret\n+",
+            "-diff")
+    for path in "keys", "keys//", "", "keys/shopping/", "keys/shop/../", "queries/", "/":
+        refuses(f"-prune={path} is refused", "Cannot prune", "-prune=" + path)
+    settles("keys are written once", "-prune=keys/shop")
+    after = rows()
+    told(set(before[0]) - set(after) == {"shop/beta"} and
+         set(after) - set(before[0]) == {"shop/raw", "shop/copy"},
+         "locks, skipped files and a similar prefix stay", list(after))
+    told(values()["shop/raw"] == b"\xef\xbb\xbf\0\r\n" and
+         after["shop/pool"]["Flags"] == 2**64 - 1, "values are exact, and flags stay")
+    told(after["shop/pool"]["ModifyIndex"] == after["shop/raw"]["ModifyIndex"],
+         "they change in one transaction")
+    write({f"keys/many/{i}": "v" for i in range(130)} | {"keys/many/large": bytes(450000)})
+    plan = json.loads(ctl("apply", "-format=json", "site")[1])
+    applies("a plan says that the keys do not fit", 2, "do not fit in one transaction")
+    settles("they are written in parts")
+    told(len(rows("many/")) == 131 and commits("many/") == plan["Transactions"] ==
+         (3 if DISCO else 4), "in as many as it said", plan["Transactions"])
+    write({"keys/many/0": "new", "keys/many/huge": bytes(600000)})
+    refuses("a value beyond the limit stops all writes", "kv_max_value_size")
+    api("DELETE", "kv/many/?recurse")
+
+
+def check_objects() -> None:
+    files: Files = {
+        "policies/web.hcl": READ, "policies/README.md": "x",
+        "policies/other.json": json.dumps({"Name": "Db", "Rules": READ, "Description": "d",
+                                           "Datacenters": ["dc2", "dc1"]}),
+        "roles/team.hcl": 'policies = ["web", "db"]\n'
+                          'service_identities { service_name = "b", datacenters = ["y", "x"] }\n'
+                          'service_identities { service_name = "a" }\n',
+        "queries/redis.hcl": 'service { service = "redis", tags = ["b"] }\ndns { ttl = "5s" }\n',
+        "entries/a.hcl": 'Kind = "service-splitter"\nName = "web"\nSplits = [{ Weight = 33.33, '
+                         'ServiceSubset = "v1" }, { Weight = 66.67, ServiceSubset = "v2" }]\n',
+        "entries/b.hcl": 'kind = "service-router"\nname = "web"\nroutes { match { http { '
+                         'methods = ["get"] } } destination { request_timeout = "90s" } }\n',
+        "entries/c.json": '{ "Kind": "service-resolver", "Name": "web", "Subsets": { "v1": {}, '
+                          '"v2": { "OnlyPassing": true } } }',
+        "entries/d.hcl": 'Kind = "service-defaults"\nName = "web"\nProtocol = "HTTP"\n',
+        "entries/e.hcl": 'Kind = "proxy-defaults"\nName = "global"\nConfig { b = 1, a = "" }\n',
+        "entries/f.hcl": 'Kind = "ingress-gateway"\nName = "in"\n'
+                         'Listeners { Port = 80, Services { Name = "db" } }\n'}
+    for name, text, error in (
+            ("policies/x.hcl", 'key "" { policy = "all" }', "site/policies/x.hcl: "),
+            ("policies/x.hcl", "", "defines nothing"),
+            ("policies/db.hcl", READ, "also defines the policy"),
+            ("roles/x.hcl", 'Policies = ["none"]', "the policy none does not exist"),
+            ("roles/x.hcl", "Polices = []", 'invalid config key "Polices"'),
+            ("queries/x.hcl", 'Token = "t"\nService { Service = "x" }', "must not have a Token"),
+            ("entries/x.hcl", 'Kind = "service-splitter"\nName = "x"', "no splits")):
+        write(files | {"keys/first/key": "x", name: text})
+        refuses(f"{name} stops all writes: {error}", error)
+    write(files)
+    settles("objects are written once, in an order that the servers accept")
+    write({name: b"\xff\xfe" + str(text).replace("\n", "\r\n").encode("utf-16-le")
+           for name, text in files.items()})
+    applies("files from Windows are the same objects", 0, "0 changes, 10 unchanged.")
+
+    query = api("GET", "query")[0]
+    api("PUT", "query/" + query["ID"], query | {"Token": ADMIN})
+    write({"policies/db.hcl": 'node "" { policy = "read" }',
+           "queries/redis.json": '{ "Service": { "Service": "cache" } }'})
+    output = applies("objects are updated", 0, '+         "Service": "cache"', "-yes", "-diff")
+    told(api("GET", "query")[0]["Token"] == ADMIN and ADMIN not in output,
+         "a query keeps its token, which is not shown")
+    told([sorted(p["Datacenters"]) for p in api("GET", "acl/policies") if p["Name"] == "Db"] ==
+         [["dc1", "dc2"]], "a file with only rules keeps the datacenters")
+    write({"queries/redis.hcl": 'Service { Service = "other" }'})
+    refuses("a hidden token is not removed", "stored query's token",
+            token=new_token("queries", 'query_prefix "" { policy = "write" }'))
+
+    api("PUT", "acl/role", {"Name": "used", "Policies": [{"Name": "db"}]})
+    api("PUT", "acl/token", {"Roles": [{"Name": "used"}]})
+    write({"policies/new.hcl": READ, "roles/new.hcl": 'Policies { Name = "new" }',
+           "queries/new.hcl": 'Service { Service = "x" }',
+           "entries/d.hcl": 'Kind = "service-defaults"\nName = "web"\nProtocol = "tcp"\n'})
+    if DISCO:
+        for name, action in ("open", "allow"), ("closed", "deny"):
+            api("PUT", "config", {"Kind": "service-intentions", "Name": name,
+                                  "Sources": [{"Name": "*", "Action": action}]})
+    prune = [f"-prune={folder}/" for folder in ("policies", "roles", "queries", "entries")]
+    (SITE / "queries/redis.yaml").write_text("x")
+    applies("a skipped file stops pruning", 2, "= query   redis (kept", *prune)
+    (SITE / "queries/redis.yaml").unlink()
+    before = set(objects())
+    settles("objects are pruned once", *prune)
+    told(before - set(objects()) == {
+        "policy web", "role team", "query redis", "entry service-splitter/web",
+        "entry service-router/web", "entry service-resolver/web"},
+        "built-in and linked objects stay", before - set(objects()))
+    if DISCO:
+        told([e["Name"] for e in api("GET", "config/service-intentions")] == ["closed"],
+             "an entry with a deny stays")
+    write({"entries/b.hcl": files["entries/b.hcl"]})
+    refuses("the servers' objection is reported", "does not permit advanced routing")
+
+
+def check_tokens() -> None:
+    rules = 'key_prefix "team/" { policy = "write" }\nservice "api" { policy = "write" }\n'
+    narrow = new_token("narrow", rules)
+    partial = new_token("partial", rules + 'key_prefix "team/s" { policy = "deny" }')
+    reader = new_token("reader", READ)
+    put("team/secret", b"1")
+    files: Files = {"keys/team/a": "1", "keys/team/b": "2",
+                    "entries/api.hcl": 'Kind = "service-defaults"\nName = "api"'}
+    write(files)
+    applies("a token that reads part of a folder writes it", 0, "3 changes made", "-yes",
+            token=partial)
+    refuses("but cannot prune it", "Cannot tell what to prune", "-prune=keys/team/",
+            token=partial)
+    refuses("nor can it prune entries", "Cannot tell what to prune", "-prune=entries/",
+            token=narrow)
+    for name, text in (("keys/team/secret", "1"), ("queries/new.hcl", 'Service { Service = "x" }'),
+                       ("entries/x.hcl", 'Kind = "service-defaults"\nName = "web"'),
+                       ("policies/new.hcl", READ)):
+        write(files | {name: text})
+        applies(f"a plan fails if {name} is hidden", 1, "Permission denied", token=partial)
+    write(files)
+    applies("as does one without a token", 1, "Permission denied", token="")
+    applies("a narrow token prunes its folder", 0, "- key     team/secret", "-yes",
+            "-prune=keys/team/", token=narrow)
+    write({"keys/team/a": "3", "keys/team/b": "4"})
+    applies("a reader gets a plan", 2, "2 changes", token=reader)
+    refuses("and cannot apply it", "Permission denied", token=reader)
+
+
+def check_conflict() -> None:
+    """The plan overfills a pipe, so that the command waits between its reads and writes."""
+    for names in ["a"], ["a", "b"]:
+        put("race/a", b"old")
+        write({"keys/race/" + name: "line\n" * 30000 for name in names})
+        with subprocess.Popen([PROGRAM, "apply", "-yes", "-diff", "-token=" + ADMIN, SITE],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as run:
+            assert run.stdout and run.stdout.read(1)
+            put("race/a", b"theirs")
+            output = run.stdout.read()[-300:]
+        told(run.returncode == 1 and values("race/") == {"race/a": b"theirs"},
+             f"another client's write stops a change of {len(names)} keys", output)
+    api("DELETE", "kv/race/?recurse")
+
+
+def imports(entries: list[dict[str, Any]]) -> tuple[int, str]:
+    return ctl("kv", "import", "-prefix=in", "-", stdin=json.dumps(
+        [entry | {"value": base64.b64encode(entry["value"]).decode()} for entry in entries]))
+
+
+def check_import() -> None:
+    def release(count: int, value: bytes) -> list[dict[str, Any]]:
+        return [{"key": str(i), "value": value, "flags": 7} for i in range(count)]
+
+    if DISCO:
+        ctl("kv", "retention", "set", "in/")
+    got = imports(release(60, b"first") + release(60, b"old"))
+    told(got[0] == 0 and commits("in/") == 1 and set(values("in/").values()) == {b"old"} and
+         rows("in/")["in/0"]["Flags"] == 7 and "split" not in got[1],
+         "an import is one transaction, and a key's last entry counts", got)
+    got = imports([{"key": "large", "value": bytes(450000)}] + release(200, b"new"))
+    told(got[0] == 0 and len(rows("in/")) == 201 and values("in/")["in/large"] == bytes(450000)
+         and commits("in/") == (3 if DISCO else 5), "a large import is split", got[1][-300:])
+    if DISCO:
+        undo = re.search('"discoctl (kv rollback .*)"', got[1])
+        got = ctl(*undo[1].split(), "-yes") if undo else got
+        told(got[0] == 0 and list(values("in/").values()).count(b"old") == 60,
+             "the command that it names undoes it", got[1][-300:])
+        imports([{"key": "0", "value": b"2"}, {"key": "t", "value": b"2", "ttl": "1h"},
+                 {"key": "1", "value": b"2"}])
+        after = rows("in/")
+        told(after["in/0"]["ModifyIndex"] == after["in/1"]["ModifyIndex"] and
+             "TTL" in after["in/t"], "a key with a TTL does not split the others")
+        write({"keys/in/t": "2"})
+        applies("a key that has a file must not expire", 2, "it loses its TTL")
+    api("DELETE", "kv/in/?recurse")
+
+
+def check_random(seed: int, rounds: int) -> None:
+    rng = random.Random(seed)
+    folders = ["", "a/", "a/b/", "a/bc/", "ab/", "A/", "é %?#/", "a/.h/"]
+
+    def some_keys() -> dict[str, bytes]:
+        return {rng.choice(folders) + rng.choice(["x", "X", "y z", "y+", ".x"]):
+                rng.choice([b"", b"1", b"1\n", rng.randbytes(9)])
+                for _ in range(rng.randrange(1, 14))}
+
+    def some_objects() -> Files:
+        name, word = rng.sample(["p", "q", "r"], 2)
+        return {f"queries/{name}.json": json.dumps({"Service": {"Service": word}}),
+                f"policies/{name}.hcl": f'key "{word}" {{ policy = "read" }}',
+                f"roles/{word}.hcl": f'Policies = ["{name}"]',
+                "entries/e.hcl": f'Kind = "service-defaults"\nName = "{name}"'}
+
+    nouns = {"queries/": "query", "policies/": "policy", "roles/": "role", "entries/": "entry"}
+    deleted = 0
+    for number in range(rounds):
+        for key, value in some_keys().items():
+            put(key, value, f"flags={rng.choice([0, 0, 5, LOCK_FLAGS])}")
+        files = some_keys()
+        write({"keys/" + key: value for key, value in files.items()} | some_objects())
+        wanted = {key: value for key, value in files.items() if "/." not in "/" + key}
+        paths = [f for f in folders[1:] if any(k.startswith(f) for k in wanted)
+                 and rng.random() < 0.4]
+        kinds = [folder for folder in nouns if rng.random() < 0.3]
+        args = [f"-prune=keys/{path}" for path in paths] + [f"-prune={k}" for k in kinds]
+        (old, old_objects), expected = state(), values() | wanted
+        for key in set(old) - set(wanted):
+            if key.startswith(tuple(paths)) and "/." not in key and old[key]["Flags"] < 6:
+                del expected[key]
+                deleted += 1
+        first, after = ctl("apply", "-yes", *args, "site"), state()
+        second = ctl("apply", "-yes", *args, "site")
+        if (first[0] != 0 or second[0] != 0 or state() != after or values() != expected or
+                not re.search("^0 changes", second[1], re.MULTILINE) or
+                any(row["Flags"] != old[k]["Flags"] for k, row in after[0].items() if k in old) or
+                any(name.split()[0] not in [nouns[k] for k in kinds]
+                    for name in set(old_objects) - set(after[1]))):
+            told(False, f"round {number} of seed {seed}", (args, first, second))
+            return
+    told(deleted > 0, f"{rounds} random folders are written once, and pruned only as asked")
+
+
+def check_size() -> None:
+    write({f"keys/big/{i // 100}/{i}": f"value {i}" for i in range(10000)})
+    applies("10,000 keys are written", 0, "10000 changes made", "-yes")
+    start = time.monotonic()
+    output = ctl("apply", "-prune=keys/big/", "site")
+    told(output == (0, "0 changes, 10000 unchanged.\n"),
+         f"and compared, in {time.monotonic() - start:.2f} s", output)
+
+
+check_keys()
+check_objects()
+check_tokens()
+check_conflict()
+check_import()
+check_random(int(os.environ.get("SEED", "1")), int(os.environ.get("ROUNDS", "25")))
+check_size()
