@@ -4,6 +4,7 @@
  * A single operation goes to /v1/kv instead.  That route takes a value without
  * Base64, which adds a third, so it accepts values that fit no transaction.
  */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,8 +21,8 @@
 enum outcome { WRITTEN, FAILURE, TOO_MANY };
 
 /*
- * A transaction has no TTLs.  Consul would also accept a key there that its
- * /v1/kv redirects, and that no client could then read.
+ * A transaction has no TTLs.  It would also accept a key that /v1/kv redirects
+ * or refuses, and that no client could then read.
  */
 static bool
 goes_alone(const struct key_op *op)
@@ -35,6 +36,8 @@ goes_alone(const struct key_op *op)
 	    strcmp(strrchr(path, '/'), "/.") == 0 ||
 	    strcmp(strrchr(path, '/'), "/..") == 0;
 	free(path);
+	for (const char *c = op->key; *c != '\0'; c++)
+		unclean |= iscntrl((unsigned char)*c) != 0;
 	return op->ttl != NULL || (unclean && op->verb == KEY_SET);
 }
 

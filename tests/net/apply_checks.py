@@ -300,6 +300,9 @@ def check_import() -> None:
              "TTL" in after["in/t"], "a key with a TTL does not split the others")
         write({"keys/in/t": "2"})
         applies("a key that has a file must not expire", 2, "it loses its TTL")
+    got = imports([{"key": "a\tb", "value": b""}, {"key": "c", "value": b""}])
+    told(got[0] == 1 and "not printable" in got[1] and "in/a\tb" not in rows("in/"),
+         "a key that no client could read is refused", got)
     api("DELETE", "kv/in/?recurse")
 
 
