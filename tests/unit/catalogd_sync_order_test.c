@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "catalogd/agent/sync/sync.h"
+#include "common/types/errors.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 #define SEEDS		60
@@ -380,6 +381,50 @@ START_TEST(an_outage_costs_one_call_at_a_time)
 }
 END_TEST
 
+/* Runs what is due without a further change, and returns the calls. */
+static size_t
+calls_after_run(void)
+{
+	(void)sync_run(w.sync, w.now);
+	return w.nopen;
+}
+
+START_TEST(writes_that_fail_together_get_one_more_try_at_once)
+{
+	for (int recovers = 0; recovers < 2; recovers++) {
+		setup(1);
+		add_services(0, 10);
+		for (size_t i = 0; i < 10; i++)
+			respond(i, ERR_LEADERSHIP_LOST);
+		ck_assert_uint_eq(calls_after_run(), 1);
+		if (recovers) {
+			while (calls_after_run() > 0)
+				respond(0, NULL);
+			assert_catalog_matches();
+		} else
+			respond(0, ERR_LEADERSHIP_LOST);
+		ck_assert_uint_eq(calls_after_run(), 0);
+		teardown();
+	}
+}
+END_TEST
+
+START_TEST(a_burst_that_reaches_a_rate_limit_goes_on_one_at_a_time)
+{
+	setup(1);
+	add_services(0, 100);
+	for (size_t i = SYNC_SLOTS; i-- > 0;)
+		respond(i, i < 10 ? NULL : ERR_RATE_LIMITED);
+	while (calls_after_run() == 1)
+		respond(0, NULL);
+	ck_assert_uint_eq(w.nopen, 0);
+	assert_catalog_matches();
+	add_services(100, 200);
+	ck_assert_uint_eq(w.nopen, SYNC_SLOTS);
+	teardown();
+}
+END_TEST
+
 START_TEST(each_call_has_its_own_result)
 {
 	setup(1);
@@ -431,6 +476,8 @@ UNIT_MAIN("catalogd_sync_order",
     the_catalog_ends_up_right_in_any_order,
     a_burst_fills_every_slot_and_a_slow_call_holds_back_no_other,
     an_outage_costs_one_call_at_a_time,
+    writes_that_fail_together_get_one_more_try_at_once,
+    a_burst_that_reaches_a_rate_limit_goes_on_one_at_a_time,
     each_call_has_its_own_result,
     a_displaced_check_is_in_the_catalog_before_its_id_is_taken,
     ids_that_differ_in_case_are_written_in_turn)

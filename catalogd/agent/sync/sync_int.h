@@ -74,6 +74,9 @@ struct sync {
 	struct write	 writes[SYNC_SLOTS];
 	size_t		 nwrites;
 	enum failure	 failure;	/* The run only awaits its writes. */
+	/* A write of this run has failed while others were under way. */
+	bool		 failed_in_burst, limited_in_burst;
+	bool		 serial;	/* The last run reached a rate limit. */
 };
 
 /* ---- sync.c ---- */

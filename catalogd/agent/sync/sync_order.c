@@ -172,7 +172,7 @@ find_item(struct sync *s, struct search *q)
 	    &l->out : next;
 }
 
-/* An outage costs one call at a time. */
+/* An outage costs one call at a time, and so does a reached rate limit. */
 static bool
 has_room(const struct sync *s)
 {
@@ -180,8 +180,9 @@ has_room(const struct sync *s)
 
 	for (size_t i = 0; i < SYNC_SLOTS; i++)
 		bytes += s->writes[i].bytes;
-	return s->nwrites < (s->heard == SYNC_ANSWERED ? SYNC_SLOTS : 1) &&
-	    bytes < WRITING_BYTES;
+	if (s->heard != SYNC_ANSWERED || s->serial)
+		return s->nwrites == 0;
+	return s->nwrites < SYNC_SLOTS && bytes < WRITING_BYTES;
 }
 
 struct unsynced *

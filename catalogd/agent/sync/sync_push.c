@@ -322,6 +322,10 @@ sync_next(struct sync *s, uint64_t now)
 		start_writes(s);
 	if (s->nwrites > 0)
 		return;
+	/* What failed in a burst may succeed alone, and is retried at once. */
+	s->changed |= s->failed_in_burst;
+	s->serial = s->limited_in_burst;
+	s->failed_in_burst = s->limited_in_burst = false;
 	if (s->failure == FAILURE_NONE) {
 		sync_done(s, now);
 		s->changed |= overdue;
@@ -635,6 +639,11 @@ push_failed(struct write *w, const char *error)
 	if (s->failure == FAILURE_NONE) {
 		sync_say_failure(s, w->owner, error);
 		s->failure = FAILURE_OF_ITEM;
+	}
+	if (s->nwrites > 1) {
+		s->failed_in_burst = true;
+		s->limited_in_burst |= err_is_rate_limited(error) ||
+		    err_is_retry_later(error);
 	}
 	if (w->push == PUSH_NODE || is_outage(error)) {
 		s->failure = FAILURE_OUTAGE;
