@@ -277,7 +277,7 @@ usage_error(const struct ctl *c, const struct health_request *q, int nargs,
     int64_t wait_ns)
 {
 	/* An empty variable in a script must not select something else. */
-	if (nargs > 1 || (nargs == 1 && *q->query.service == '\0'))
+	if (nargs > 1 || (nargs == 1 && str_empty(q->query.service)))
 		return "Specify one service, or none to see all failures";
 	if (strs_has(q->query.tags, ""))
 		return "The -tag option must not be empty";
