@@ -478,6 +478,7 @@ uint64_t store_ca_index(const struct store *);		/* of the roots */
 #define HISTORY_MEMBER		"member"
 #define HISTORY_NODE		"node"		/* that gossip never had */
 #define HISTORY_SERVICE		"service"
+#define HISTORY_TAGS		"tags"		/* from removed to added ones */
 #define HISTORY_CHECK		"check"
 #define HISTORY_MAINTENANCE	"maintenance"
 #define HISTORY_LEADER		"leader"
@@ -493,6 +494,7 @@ uint64_t store_ca_index(const struct store *);		/* of the roots */
 #define HISTORY_ROLE		"role"
 #define HISTORY_BINDING_RULE	"binding-rule"
 #define HISTORY_AUTH_METHOD	"auth-method"
+#define HISTORY_QUERY		"query"		/* "*": an unnamed template */
 #define HISTORY_INTENTION	"intention"	/* the name is its source */
 #define HISTORY_ENTRY		"config-entry"	/* the name is "KIND/NAME" */
 

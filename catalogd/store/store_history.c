@@ -4,9 +4,9 @@
  * leaves none: those of older leaders, and all while history is off.
  *
  * One thing has few rows, so a check that flaps pushes out its own; those of all
- * checks together push out nothing else.  A full class drops the oldest row of
- * its largest owner.  What is dropped follows from the rows and the feature
- * level alone, and so is the same on every server.
+ * checks together push out nothing else, and neither do tags.  A full class
+ * drops the oldest row of its largest owner.  What is dropped follows from the
+ * rows and the feature level alone, and so is the same on every server.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -161,6 +161,11 @@ row_new(struct history_row *r)
 static struct past_class *
 class_of(struct history *h, const struct past_thing *t)
 {
+	/* Older servers lack these rows, which must not displace any of theirs. */
+	if (strcmp(t->kind, HISTORY_QUERY) == 0)
+		return &h->class[PAST_QUERIES];
+	if (strcmp(t->kind, HISTORY_TAGS) == 0)
+		return &h->class[PAST_TAGS];
 	if (t->is_rule)
 		return &h->class[PAST_RULES];
 	return &h->class[strcmp(t->kind, HISTORY_CHECK) == 0 ? PAST_CHECKS :
@@ -422,6 +427,58 @@ history_service(struct store *s, uint64_t index, const struct service_row *svc,
 	free(r.address);
 }
 
+static int
+tag_cmp(const void *a, const void *b)
+{
+	return strcmp(str_or(*(char *const *)a, ""),
+	    str_or(*(char *const *)b, ""));
+}
+
+/* Returns the list of the tags that others lacks, for the caller to free. */
+static char *
+tags_without(const struct strs *tags, const struct strs *others)
+{
+	char		**sorted = xcalloc(others->n + 1, sizeof(*sorted)), *line;
+	struct wbuf	  w;
+
+	for (size_t i = 0; i < others->n; i++)
+		sorted[i] = others->item[i];
+	qsort(sorted, others->n, sizeof(*sorted), tag_cmp);
+	wb_init(&w, 0);
+	for (size_t i = 0; i < tags->n && w.len <= TEXT_MAX_LEN; i++)
+		if (bsearch(&tags->item[i], sorted, others->n, sizeof(*sorted),
+		    tag_cmp) == NULL)
+			wb_printf(&w, "%s%s", w.len > 0 ? ", " : "",
+			    str_or(tags->item[i], ""));
+	wb_u8(&w, '\0');
+	line = first_line((const char *)w.p);
+	wb_free(&w);
+	free(sorted);
+	return line;
+}
+
+void
+history_tags(struct store *s, uint64_t index, const struct service_row *svc,
+    const struct strs *tags, struct changes *ch)
+{
+	struct history_row	r = {
+		.kind = TEXT(HISTORY_TAGS), .node = svc->node->n.node,
+		.address = svc->node->n.address, .service = svc->s.service,
+		.service_id = svc->s.id
+	};
+
+	if (s->history.cause == NULL ||
+	    s->level.level < LEVEL_HISTORY_CHANGES ||
+	    strs_equal(&svc->s.tags, tags))
+		return;
+	r.from = tags_without(&svc->s.tags, tags);
+	r.to = tags_without(tags, &svc->s.tags);
+	if (!str_empty(r.from) || !str_empty(r.to))
+		note(s, index, &r, false, ch);
+	free(r.from);
+	free(r.to);
+}
+
 void
 history_node_gone(struct store *s, uint64_t index, const struct node_row *n,
     struct changes *ch)
@@ -619,8 +676,13 @@ collect_by_class(const struct history_row *r, void *arg)
 {
 	struct log_note	*n = arg;
 
-	*(struct history_row *)(str_empty(r->name) ? VEC_ADD(&n->rows) :
-	    VEC_ADD(&n->rule_rows)) = *r;
+	if (strcmp(r->kind, HISTORY_QUERY) == 0 ||
+	    strcmp(r->kind, HISTORY_TAGS) == 0)
+		*(struct history_row *)VEC_ADD(&n->route_rows) = *r;
+	else if (!str_empty(r->name))
+		*(struct history_row *)VEC_ADD(&n->rule_rows) = *r;
+	else
+		*(struct history_row *)VEC_ADD(&n->rows) = *r;
 	return true;
 }
 
@@ -636,6 +698,7 @@ store_dump_history(const struct store *s, struct wbuf *w)
 	schema_encode_lean(&log_note_schema, &n, w);
 	free(n.rows.item);
 	free(n.rule_rows.item);
+	free(n.route_rows.item);
 }
 
 void

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/store_rule_history.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
 
@@ -151,6 +152,7 @@ void
 query_remove(struct store *s, uint64_t index, struct query_row *row,
     struct changes *ch)
 {
+	rule_history_query(s, index, &row->q, NULL, ch);
 	query_changed(s, index, row->q.id, ch);
 	query_each_name(&row->q, name_gone, ch);
 	query_free(s, row);
@@ -209,6 +211,7 @@ query_put(struct store *s, uint64_t index, struct prepared_query *src,
 		return false;
 	src->create_index = old != NULL ? old->q.create_index : index;
 	src->modify_index = index;
+	rule_history_query(s, index, old != NULL ? &old->q : NULL, src, ch);
 	if (old != NULL) {
 		query_each_name(&old->q, name_gone, ch);
 		query_free(s, old);

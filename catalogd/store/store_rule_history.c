@@ -1,6 +1,7 @@
 /*
  * History rows for changes of rules.  A row names its object, and never has the
- * object's secret, rules or configuration.
+ * object's secret, rules or configuration.  That of a prepared query also has
+ * the service and the tags that it selects.
  */
 #include "catalogd/store/store_rule_history.h"
 
@@ -8,9 +9,13 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/template.h"
+#include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
+
+#define SELECTION_MAX	200	/* bytes */
 
 /* A row only reads its strings. */
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -25,7 +30,7 @@ bool
 store_is_rule_entry(uint8_t type)
 {
 	return store_is_acl_entry(type) || type == ENTRY_INTENTION ||
-	    type == ENTRY_CONFIG;
+	    type == ENTRY_CONFIG || type == ENTRY_QUERY;
 }
 
 /*
@@ -76,6 +81,98 @@ change_word(const void *was, const void *is)
 	    "updated");
 }
 
+/* ---- writes that change nothing ---- */
+
+static int
+encoded_cmp(const void *pa, const void *pb)
+{
+	const struct wbuf	*a = pa, *b = pb;
+
+	if (a->len != b->len)
+		return a->len < b->len ? -1 : 1;
+	return a->len == 0 ? 0 : memcmp(a->p, b->p, a->len);
+}
+
+static bool
+is_index_field(struct rbuf r)
+{
+	size_t		 len;
+	const uint8_t	*key = mp_get_raw(&r, &len);
+
+	return mp_raw_is(key, len, "CreateIndex") ||
+	    mp_raw_is(key, len, "ModifyIndex");
+}
+
+/*
+ * Copies a value with its maps sorted, and without the Raft indexes of the
+ * outermost.  Entries have opaque maps, which Go writes in random order.
+ */
+static void
+put_canonical(struct rbuf *r, struct wbuf *w, unsigned depth)
+{
+	enum mp_type	 type = depth < MP_DEPTH_MAX ? mp_peek(r) : MP_EXT;
+	const uint8_t	*start = r->p;
+	struct wbuf	*pairs;
+	size_t		 n, kept = 0;
+
+	if (type == MP_ARRAY) {
+		mp_array(w, n = mp_get_array(r));
+		while (n-- > 0)
+			put_canonical(r, w, depth + 1);
+		return;
+	}
+	if (type != MP_MAP) {
+		mp_skip(r);
+		wb_bytes(w, start, (size_t)(r->p - start));
+		return;
+	}
+	n = mp_get_map(r);
+	pairs = xcalloc(n + 1, sizeof(*pairs));
+	while (n-- > 0) {
+		if (depth == 0 && is_index_field(*r)) {
+			mp_skip(r);
+			mp_skip(r);
+			continue;
+		}
+		wb_init(&pairs[kept], 0);
+		put_canonical(r, &pairs[kept], depth + 1);
+		put_canonical(r, &pairs[kept++], depth + 1);
+	}
+	qsort(pairs, kept, sizeof(*pairs), encoded_cmp);
+	mp_map(w, kept);
+	for (size_t i = 0; i < kept; i++) {
+		wb_bytes(w, pairs[i].p, pairs[i].len);
+		wb_free(&pairs[i]);
+	}
+	free(pairs);
+}
+
+/* Returns true if a write has replaced an object with its equal. */
+static bool
+is_idle_write(const struct store *s, struct schema *schema, const void *was,
+    const void *is)
+{
+	const void	*const objects[] = { was, is };
+	struct wbuf	 plain, canonical[NELEM(objects)];
+	struct rbuf	 r;
+	bool		 idle;
+
+	if (was == NULL || is == NULL || s->level.level < LEVEL_HISTORY_CHANGES)
+		return false;
+	for (size_t i = 0; i < NELEM(objects); i++) {
+		wb_init(&plain, 0);
+		wb_init(&canonical[i], 0);
+		schema_encode_lean(schema, objects[i], &plain);
+		rb_init(&r, plain.p, plain.len);
+		put_canonical(&r, &canonical[i], 0);
+		wb_free(&plain);
+	}
+	idle = encoded_cmp(&canonical[0], &canonical[1]) == 0;
+	wb_free(&canonical[0]);
+	wb_free(&canonical[1]);
+	return idle;
+}
+
 /* ---- the ACL tables ---- */
 
 static void
@@ -95,6 +192,9 @@ record_step(struct store *s, uint64_t index, const struct acl_step *x,
 	struct history_row		 r = { .kind = TEXT(kinds[row->kind]),
 					    .to = change_word(x->gone, x->came) };
 
+	if (x->gone != NULL && x->came != NULL && is_idle_write(s,
+	    acl_schema(row->kind), x->gone->obj, x->came->obj))
+		return;
 	/* The ID of a token's row is its secret. */
 	if (row->kind == ACL_TOKENS) {
 		r.name = TEXT(str_empty(token->accessor) ? "legacy" :
@@ -252,9 +352,76 @@ rule_history_config(struct store *s, uint64_t index,
 		record_intentions(s, index, e->name, was, is, ch);
 		return;
 	}
+	if (is_idle_write(s, &config_entry_schema, was, is))
+		return;
 	if (guard == GUARD_SERVICE || guard == GUARD_GATEWAY)
 		r.service = e->name;
 	xasprintf(&r.name, "%s/%s", e->kind, str_or(e->name, ""));
 	history_event(s, index, &r, ch);
 	free(r.name);
+}
+
+/* ---- prepared queries ---- */
+
+/* Returns a text such as "web [green]", for the caller to free. */
+static char *
+selection_of(const struct prepared_query *q)
+{
+	const struct strs	*tags = &q->service.tags;
+	struct wbuf		 w;
+	char			*text;
+
+	wb_init(&w, 0);
+	wb_str(&w, str_or(q->service.service, ""));
+	for (size_t i = 0; i < tags->n; i++)
+		wb_printf(&w, "%s%s%s", i == 0 ? " [" : ", ",
+		    str_or(tags->item[i], ""), i == tags->n - 1 ? "]" : "");
+	text = wb_detach_str(&w);
+	text[utf8_good(text, strnlen(text, SELECTION_MAX))] = '\0';
+	return text;
+}
+
+/* A query without a name gets no row, because its ID is a secret. */
+static void
+record_query(struct store *s, uint64_t index, const struct prepared_query *was,
+    const struct prepared_query *is, struct changes *ch)
+{
+	const struct prepared_query	*q = is != NULL ? is : was;
+	struct history_row		 r = {
+		.kind = TEXT(HISTORY_QUERY), .to = change_word(was, is),
+		.name = TEXT(str_or(q->name, "*")), .service = q->service.service
+	};
+	char				*before, *after;
+
+	if (str_empty(q->name) && !template_is(q))
+		return;
+	before = selection_of(was != NULL ? was : q);
+	after = selection_of(q);
+	if (strcmp(before, after) == 0)
+		r.why = after;
+	else {
+		r.from = before;
+		r.to = after;
+	}
+	history_event(s, index, &r, ch);
+	free(before);
+	free(after);
+}
+
+void
+rule_history_query(struct store *s, uint64_t index,
+    const struct prepared_query *was, const struct prepared_query *is,
+    struct changes *ch)
+{
+	if (s->history.cause == NULL ||
+	    s->level.level < LEVEL_HISTORY_CHANGES ||
+	    is_idle_write(s, &prepared_query_schema, was, is))
+		return;
+	/* A reader of the new name may not be allowed to read the old one. */
+	if (was != NULL && is != NULL &&
+	    strcmp(str_or(was->name, ""), str_or(is->name, "")) != 0) {
+		record_query(s, index, was, NULL, ch);
+		was = NULL;
+	}
+	record_query(s, index, was, is, ch);
 }

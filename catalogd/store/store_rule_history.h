@@ -1,5 +1,6 @@
 /*
- * The history of rules: the ACL tables, intentions and configuration entries.
+ * The history of rules: the ACL tables, intentions, configuration entries and
+ * prepared queries.
  *
  * Their log entries have Consul's formats, which lack a cause.  The leader adds
  * one where every version of the store skips it.
@@ -26,6 +27,10 @@ void rule_history_acl(struct store *, uint64_t index, struct changes *);
 /* Records that an entry is replaced.  One of the two may be NULL. */
 void rule_history_config(struct store *, uint64_t index,
     const struct config_entry *was, const struct config_entry *is,
+    struct changes *);
+/* The same for a prepared query. */
+void rule_history_query(struct store *, uint64_t index,
+    const struct prepared_query *was, const struct prepared_query *is,
     struct changes *);
 
 #endif

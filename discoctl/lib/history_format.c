@@ -33,6 +33,21 @@ put_change(struct wbuf *b, const struct json *row)
 }
 
 static void
+put_tags(struct wbuf *b, const struct json *row)
+{
+	const char	*from = text_of(row, "From"), *to = text_of(row, "To");
+
+	wb_str(b, "tags of ");
+	put_instance(b, row);
+	wb_printf(b, " on %s: ", text_of(row, "Node"));
+	if (*from != '\0' && *to != '\0')
+		put_change(b, row);
+	else
+		wb_printf(b, "%s %s%s", *to != '\0' ? "added" : "removed", from,
+		    to);
+}
+
+static void
 put_what(struct wbuf *b, const struct json *row)
 {
 	const char	*kind = text_of(row, "Kind");
@@ -43,6 +58,10 @@ put_what(struct wbuf *b, const struct json *row)
 		wb_printf(b, "%s became the leader", node);
 		if (*text_of(row, "From") != '\0')
 			wb_printf(b, ", replacing %s", text_of(row, "From"));
+		return;
+	}
+	if (strcmp(kind, "tags") == 0) {
+		put_tags(b, row);
 		return;
 	}
 	if (strcmp(kind, "intention") == 0)
@@ -110,17 +129,25 @@ history_line(const struct json *row)
 	return wb_detach_str(&b);
 }
 
+static bool
+is_event(const struct json *row, bool tags)
+{
+	return *text_of(row, "Name") == '\0' &&
+	    (tags || strcmp(text_of(row, "Kind"), "tags") != 0);
+}
+
 void
-history_last(const struct json *rows, size_t most, struct strs *lines)
+history_last(const struct json *rows, size_t most, bool tags,
+    struct strs *lines)
 {
 	const struct json	*j;
 	size_t			 n = 0;
 	char			*line;
 
 	for (j = rows == NULL ? NULL : rows->child; j != NULL; j = j->next)
-		n += *text_of(j, "Name") == '\0';
+		n += is_event(j, tags);
 	for (j = rows == NULL ? NULL : rows->child; j != NULL; j = j->next)
-		if (*text_of(j, "Name") == '\0' && n-- <= most) {
+		if (is_event(j, tags) && n-- <= most) {
 			line = history_line(j);
 			strs_add(lines, line);
 			free(line);

@@ -9,7 +9,11 @@
 const char *history_by(const struct json *row);
 /* A row of /v1/disco/history; the caller frees it. */
 char *history_line(const struct json *row);
-/* The last `most` rows of such an answer, which may be NULL. */
-void history_last(const struct json *rows, size_t most, struct strs *lines);
+/*
+ * Adds the last `most` rows of such an answer, which may be NULL.  It omits the
+ * changes of rules, and those of tags unless they are wanted.
+ */
+void history_last(const struct json *rows, size_t most, bool tags,
+    struct strs *lines);
 
 #endif

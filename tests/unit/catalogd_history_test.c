@@ -4,8 +4,12 @@
  */
 #include <stdio.h>
 
+#include "catalogd/store/store_config.h"
 #include "catalogd/store/store_level.h"
+#include "catalogd/store/store_rule_history.h"
 #include "common/base/duration.h"
+#include "common/codec/msgpack.h"
+#include "common/entries/config_entry.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define MINUTE (60 * NS_PER_S)
@@ -433,6 +437,154 @@ START_TEST(the_oldest_rows_go_while_a_server_is_older)
 }
 END_TEST
 
+static void
+tags_are(struct past *p, const char *id, const char *first, const char *second)
+{
+	struct register_request r = node_request("", "n", "10.0.0.1");
+	struct node_service *s = with_service(&r, id, "web");
+
+	strs_add(&s->tags, first);
+	if (second != NULL)
+		strs_add(&s->tags, second);
+	r.cause = cause(p);
+	put(&p->f, &r);
+}
+
+static void
+apply_rule(struct past *p, struct wbuf *w)
+{
+	struct cause c = cause(p);
+
+	store_stamp_rule_entry(w, &c);
+	schema_clear(&cause_schema, &c);
+	apply(&p->f, w);
+}
+
+static void
+query_is(struct past *p, const char *name, const char *tag)
+{
+	struct query_request r = { .op = xstrdup("update"),
+	    .query.id = xstrdup("11111111-1111-1111-1111-111111111111"),
+	    .query.name = xstrdup(name),
+	    .query.service.service = xstrdup("web") };
+	struct wbuf w;
+
+	strs_add(&r.query.service.tags, tag);
+	wb_init(&w, 0);
+	store_entry_query(&w, &r);
+	schema_clear(&query_request_schema, &r);
+	apply_rule(p, &w);
+}
+
+/* The opaque configuration has these two keys, in this order. */
+static void
+defaults_are(struct past *p, const char *first, const char *second)
+{
+	struct config_entry e = { .kind = xstrdup("proxy-defaults"),
+	    .name = xstrdup("global") };
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	mp_map(&w, 2);
+	mp_str(&w, first);
+	mp_bool(&w, false);
+	mp_str(&w, second);
+	mp_bool(&w, false);
+	bytes_set(&e.config, w.p, w.len);
+	wb_reset(&w);
+	store_entry_config(&w, "upsert", &e);
+	schema_clear(&config_entry_schema, &e);
+	apply_rule(p, &w);
+}
+
+static void
+change_tags_queries_and_entries(struct past *p, unsigned level)
+{
+	past_setup(p);
+	reach_level(p, level);
+	tags_are(p, "w", "a", "blue");
+	tags_are(p, "w", "blue", "a");
+	tags_are(p, "w", "green", "a");
+	tags_are(p, "w", "green", NULL);
+	query_is(p, "live", "blue");
+	query_is(p, "live", "blue");
+	query_is(p, "live", "green");
+	query_is(p, "", "green");
+	defaults_are(p, "x", "y");
+	defaults_are(p, "y", "x");
+	defaults_are(p, "y", "z");
+}
+
+START_TEST(only_real_changes_of_tags_queries_and_entries_are_told)
+{
+	struct past p, restored;
+	struct wbuf w;
+	const char *why;
+	char *all;
+
+	change_tags_queries_and_entries(&p, LEVEL_HISTORY_CHANGES);
+	ck_assert_str_eq(all = lines(p.f.s),
+	    "service n w  >registered /\n"
+	    "tags n w  blue>green /\n"
+	    "tags n w  a> /\n"
+	    "query    >created web [blue]/\n"
+	    "query    web [blue]>web [green] /\n"
+	    "query    >deleted web [green]/\n"
+	    "config-entry    >created /\n"
+	    "config-entry    >updated /\n");
+	free(all);
+
+	past_setup(&restored);
+	store_free(restored.f.s);
+	restored.f.s = store_new();
+	wb_init(&w, 0);
+	store_dump(p.f.s, &w);
+	store_dump_level(p.f.s, &w);
+	store_dump_history(p.f.s, &w);
+	ck_assert_int_eq(store_restore(restored.f.s, p.f.index, w.p, w.len,
+	    &why), 0);
+	wb_free(&w);
+	ck_same(p.f.s, restored.f.s);
+	teardown(&restored.f);
+	teardown(&p.f);
+}
+END_TEST
+
+START_TEST(the_rows_are_those_of_1_1_while_a_server_has_it)
+{
+	struct past p;
+	char *all;
+
+	change_tags_queries_and_entries(&p, version_to_level("1.1"));
+	ck_assert_str_eq(all = lines(p.f.s),
+	    "service n w  >registered /\n"
+	    "config-entry    >created /\n"
+	    "config-entry    >updated /\n"
+	    "config-entry    >updated /\n");
+	free(all);
+	teardown(&p.f);
+}
+END_TEST
+
+START_TEST(busy_tags_push_out_nothing_but_tags)
+{
+	struct past p;
+	char id[16], tag[16];
+
+	past_setup(&p);
+	keep(&p, 100000 * MINUTE);
+	reach_level(&p, LEVEL_HISTORY_CHANGES);
+	query_is(&p, "live", "blue");
+	for (unsigned i = 0; i < 600 * 18; i++) {
+		snprintf(id, sizeof(id), "w%u", i % 600);
+		snprintf(tag, sizeof(tag), "lag=%u", i);
+		tags_are(&p, id, tag, NULL);
+	}
+	ck_assert_uint_eq(rows(p.f.s), 1 + 600 + 8192);
+	teardown(&p.f);
+}
+END_TEST
+
 START_TEST(rows_go_when_they_are_too_old)
 {
 	struct past p;
@@ -458,4 +610,6 @@ UNIT_MAIN("catalogd_history", changes_are_told_with_their_causes,
     thousands_of_checks_push_out_nothing_but_checks,
     a_service_pushes_out_only_its_own_rows,
     the_oldest_rows_go_while_a_server_is_older,
-    rows_go_when_they_are_too_old)
+    only_real_changes_of_tags_queries_and_entries_are_told,
+    the_rows_are_those_of_1_1_while_a_server_has_it,
+    busy_tags_push_out_nothing_but_tags, rows_go_when_they_are_too_old)
