@@ -100,6 +100,8 @@ static const struct route routes[] = {
 	{ "/v1/disco/history", M_GET | R_READ, JUDGED, ep_disco_history, NULL },
 	{ "/v1/disco/writers", M_GET | R_UPGRADE | R_EXPLAIN, JUDGED,
 	    ep_disco_writers, NULL },
+	{ "/v1/disco/readers", M_GET | R_UPGRADE | R_EXPLAIN, JUDGED,
+	    ep_disco_readers, NULL },
 	{ "/v1/disco/virtual-addresses", M_GET | R_READ | R_SIDECAR, JUDGED,
 	    ep_disco_virtual, NULL },
 	{ "/v1/disco/virtual-calls/", M_GET, JUDGED, ep_disco_calls, NULL },

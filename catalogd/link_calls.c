@@ -20,6 +20,8 @@
 #include "common/query/query_wait.h"
 #include "common/types/errors.h"
 
+#define CHOSEN_SERVER_MS 3000	/* A silent one must not hold up a survey. */
+
 #define OLD_WAIT_MS	1000
 #define HOLD_POLL_MS	100
 #define HOLD_POLLS_MAX	250	/* apid waits for 30 s */
@@ -487,7 +489,7 @@ start_here(struct link_call *c, const struct method *m,
 		link_call_free(c);
 }
 
-/* Only a user's Disco.Conditions can choose its server, by the field Node. */
+/* Only a user's call about one server can choose it, by the field Node. */
 static void
 choose_server(const struct link_call *c, const struct method *m,
     struct msg_call *head, const uint8_t *body, size_t len)
@@ -497,13 +499,14 @@ choose_server(const struct link_call *c, const struct method *m,
 	if (c->all->env.server == NULL || head->target == CALL_SERVER ||
 	    head->target == CALL_ADDRESS)
 		head->target = CALL_ANY_SERVER;
-	if (c->peer != PROC_APID || m->id != METHOD_server_conditions ||
-	    schema_decode_all(&conditions_request_schema, body, len, &q,
-	    NULL) == -1)
+	if (c->peer != PROC_APID || (m->id != METHOD_server_conditions &&
+	    m->id != METHOD_readers) || schema_decode_all(
+	    &conditions_request_schema, body, len, &q, NULL) == -1)
 		return;
 	if (!str_empty(q.node)) {
 		head->target = CALL_SERVER;
 		str_set(&head->server, q.node);
+		head->timeout_ms = CHOSEN_SERVER_MS;
 	}
 	schema_clear(&conditions_request_schema, &q);
 }

@@ -414,6 +414,7 @@ serve_call_start(struct serve_call *sc)
 		m.witness = sc->header.via.witness;
 	m.server = sc->client->anybody ? sc->client->text : NULL;
 	m.client = peer_id(sc->client->peer);
+	m.address = sc->client->ip;
 	sc->call = call_start(s->calls, &m, body, len, 0, on_answer, sc);
 	serve_call_taken(sc);
 }

@@ -1,5 +1,5 @@
 /*
- * /v1/disco/history, writers and kv/age: what happened in the datacenter.
+ * /v1/disco/history, writers, readers and kv/age: what has happened.
  */
 
 #include "apid/http/reply.h"
@@ -10,6 +10,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/activity.h"
+#include "common/types/condition.h"
 #include "common/types/kv_session.h"
 
 static void
@@ -53,6 +54,28 @@ void
 ep_disco_writers(struct request *r)
 {
 	ask_dc(r, "Disco.Writers", on_writers);
+}
+
+static void
+on_readers(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_struct(r, &reader_list_schema, body, len);
+}
+
+void
+ep_disco_readers(struct request *r)
+{
+	struct conditions_request	q = { 0 };
+	struct read_options		o;
+
+	if (read_options_at_once(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.node, params_get(&r->params, "server"));
+	ask_catalogd(r, "Disco.Readers", &conditions_request_schema, &q,
+	    on_readers);
+	schema_clear(&conditions_request_schema, &q);
+	read_options_clear(&o);
 }
 
 static void

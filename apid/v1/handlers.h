@@ -61,6 +61,7 @@ struct json *acl_body_tree(struct request *);
 	H(kv_ttl) H(lease_register) H(lease_renew) H(lease_deregister)	\
 	H(query) H(query_one)						\
 	H(key_history) H(key_rollback) H(key_retention)			\
+	H(disco_readers)						\
 	H(disco_virtual) H(disco_calls) H(disco_writers) H(key_age)	\
 	H(ui_nodes) H(ui_node) H(ui_services) H(ui_gateway_services)	\
 	H(agent_metrics) H(agent_host) H(agent_monitor) H(agent_version) \

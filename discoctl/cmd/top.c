@@ -17,15 +17,17 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/top_readers.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/healthy.h"
 #include "discoctl/lib/history_format.h"
 #include "discoctl/lib/permission.h"
 
 #define ROWS_PLAIN	1000	/* of a list, where there is no screen */
+#define READERS_PLAIN	20
 #define ROWS_MIN	5
-#define WRITERS_MAX	3
-#define FIXED_ROWS	26	/* heading, writers, daemons, titles */
+#define CALLERS_MAX	3	/* writers, and as many readers */
+#define FIXED_ROWS	32	/* heading, callers, daemons, titles */
 #define DAEMONS_MAX	(PROC_MAX + DNS_WORKERS_MAX)
 
 /* CPU time of a daemon at the last frame. */
@@ -339,7 +341,7 @@ writers(const struct top *t)
 		title(t, "Busiest writers of the last 10 minutes");
 		tab = table_new(TABLE_GAP);
 		table_row(tab, "Writes\tSize\tRequest\tPrefix\tBy");
-		for (size_t n = 0; w != NULL && (!t->screen || n < WRITERS_MAX);
+		for (size_t n = 0; w != NULL && (!t->screen || n < CALLERS_MAX);
 		    w = w->next, n++)
 			table_row(tab, "%lld\t%.1f MB\t%s\t%s\t%s",
 			    number_of(w, "Writes"),
@@ -351,6 +353,18 @@ writers(const struct top *t)
 		show_list(t, tab, 0);
 	}
 	answer_free(&ans);
+}
+
+static void
+readers(const struct top *t)
+{
+	struct table	*tab = top_readers(t->c, t->screen ? CALLERS_MAX :
+			    READERS_PLAIN);
+
+	if (tab == NULL)
+		return;
+	title(t, "Largest readers of the last 10 minutes");
+	show_list(t, tab, 0);
 }
 
 /* Of one CPU, since the last frame or, in the first, since its start. */
@@ -417,6 +431,7 @@ frame(struct top *t)
 	members(t);
 	services(t);
 	writers(t);
+	readers(t);
 	daemons(t);
 	fflush(stdout);
 	return 0;

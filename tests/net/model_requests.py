@@ -483,6 +483,7 @@ KINDS = {
     "GET /v1/disco/kv/age/": rows(lambda d: (d.one(KEYS), None)),
     "Disco.KeyAge": rows(lambda d: {"Key": d.one(KEYS)}),
     **each(needs("operator:read"), "GET /v1/disco/writers, Disco.Writers"),
+    **each(needs("operator:read"), "GET /v1/disco/readers, Disco.Readers"),
     "Disco.KeyHistory": rows(lambda d: {"Key": d.one(KEYS)}, table="key", weight=2),
     "PUT /v1/disco/kv/rollback/": rows(lambda d: ("%s?index=%d" % d.version(), None), weight=3),
     "Disco.RollBackKey": rows(lambda d: dict(zip(("Key", "Version"), d.version())), weight=3),

@@ -52,6 +52,7 @@ call_free(struct server_call *c)
 	free(c->token);
 	schema_clear(&query_head_schema, &c->head);
 	free(c->payer);
+	free(c->note.name);
 	if (c->failover != NULL)
 		c->failover_free(c->failover);
 	if (c->job != NULL)
@@ -103,6 +104,7 @@ call_end(struct server_call *c, struct reply *r)
 		    "the servers", room_result_max(srv));
 	if (c->write_ns != 0)
 		time_write(c);
+	readers_count(c, r->shared != NULL ? r->shared->len : r->body.len);
 	call_free(c);
 	if (fn != NULL && r->error != NULL)
 		fn(CALL_ERROR, r->error, NULL, 0, arg);
@@ -169,6 +171,7 @@ call_end_with(struct server_call *c, const uint8_t *body, size_t len)
 	call_fn *fn = c->fn;
 	void *arg = c->arg;
 
+	readers_count(c, len);
 	call_free(c);
 	if (fn != NULL)
 		fn(CALL_OK, NULL, body, len, arg);

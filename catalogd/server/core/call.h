@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/readers.h"
 #include "common/base/fair_queue.h"
 #include "common/privsep/call.h"
 #include "common/types/rpc.h"
@@ -68,6 +69,7 @@ struct server_call {
 	bool			 from_dc;	/* from another datacenter */
 	bool			 from_api;	/* from this node's apid */
 	bool			 lean;		/* omit unset fields in reply */
+	struct read_note	 note;		/* for the table of readers */
 
 	/* Authorization. */
 	bool			 admin;		/* the caller needs no token */

@@ -20,6 +20,7 @@
  * for the worker process that builds them (result.c).  It also rests for as long
  * as it has run, because starting that process takes time on the loop.
  */
+#include <bsd/string.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,6 +112,7 @@ call_decode(struct server_call *c, struct reply *r)
 		reply_error(r, "%s", why);
 		return false;
 	}
+	readers_note_name(c);
 	return true;
 }
 
@@ -827,6 +829,8 @@ server_call(struct server *srv, const struct msg_call *mc,
 	c->admin = (mc->flags & CALL_ADMIN) != 0;
 	str_set(&c->token, mc->token);
 	str_set(&c->payer, mc->payer);
+	strlcpy(c->note.address, str_or(mc->address, ""),
+	    sizeof(c->note.address));
 	c->start_ms = c->wait_ms = ev_now(srv->ev);
 	c->fn = fn;
 	c->arg = arg;

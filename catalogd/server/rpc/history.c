@@ -1,7 +1,7 @@
 /*
  * Disco.History reads the history of the datacenter.  Disco.Report lets an
- * agent add a reload or a keyring operation to it.  Disco.Writers lists the
- * busiest writers.
+ * agent add a reload or a keyring operation to it.  Disco.Writers and
+ * Disco.Readers list the busiest callers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
+#include "catalogd/server/core/readers.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/writers.h"
 #include "catalogd/server/rpc/authz_request.h"
@@ -178,6 +179,28 @@ writers_read(struct server *srv, const void *arg,
 	schema_clear(&writer_list_schema, &list);
 }
 
+/* ---- Disco.Readers ---- */
+
+static void
+readers_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct reader_list list = { 0 };
+	struct member_row *row;
+
+	(void)arg;
+	(void)meta;
+	readers_largest(srv, r->acl, &list);
+	/* With operator:read, the Raft configuration has these names too. */
+	SERVER_MEMBERS_FOREACH(row, srv)
+		if (row->peer && row->m.status == MEMBER_ALIVE &&
+		    !membership_is_self(srv, &row->m))
+			strs_add(&list.servers, row->m.name);
+	reply_encode(r, &reader_list_schema, &list);
+	schema_clear(&reader_list_schema, &list);
+}
+
+ANSWER_METHOD(readers, .here = true)
 ANSWER_METHOD(writers, .leader = true)
 READ_METHOD(history_list, .rows = &history_row_schema)
 WRITE_METHOD(history_report, .judge = judge_report)
