@@ -24,7 +24,8 @@ enum name_kind {
 	NAME_SERVICE = 1,
 	NAME_NODE = 2,
 	NAME_KEY = 4,
-	NAME_LOCAL = 8		/* the ID of a service on this agent */
+	NAME_LOCAL = 8,		/* the ID of a service on this agent */
+	NAME_QUERY = 16
 };
 
 /* The commands whose first arguments are names. */
@@ -51,6 +52,8 @@ static const struct {
 	{ "kv retention set", 1, NAME_KEY },
 	{ "kv rollback", 1, NAME_KEY },
 	{ "lock", 1, NAME_KEY },
+	{ "query delete", 1, NAME_QUERY },
+	{ "query set", 1, NAME_QUERY },
 	{ "rtt", 2, NAME_NODE },
 	{ "services install", 1, NAME_LOCAL },
 	{ "services uninstall", 1, NAME_LOCAL },
@@ -174,6 +177,8 @@ complete_names(struct ctl *c, unsigned kinds, const char *start)
 	if ((kinds & NAME_NODE) != 0)
 		add_names(c, xstrdup("/v1/catalog/nodes"), "Node", start,
 		    &names);
+	if ((kinds & NAME_QUERY) != 0)
+		add_names(c, xstrdup("/v1/query"), "Name", start, &names);
 	if ((kinds & NAME_KEY) != 0)
 		add_keys(c, start, &names);
 	/* After a single candidate, the shell would add a space to a folder. */

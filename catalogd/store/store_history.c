@@ -161,7 +161,7 @@ row_new(struct history_row *r)
 static struct past_class *
 class_of(struct history *h, const struct past_thing *t)
 {
-	/* Older servers lack these rows, which must not displace any of theirs. */
+	/* Older servers lack these rows, which must not displace theirs. */
 	if (strcmp(t->kind, HISTORY_QUERY) == 0)
 		return &h->class[PAST_QUERIES];
 	if (strcmp(t->kind, HISTORY_TAGS) == 0)
@@ -438,7 +438,8 @@ tag_cmp(const void *a, const void *b)
 static char *
 tags_without(const struct strs *tags, const struct strs *others)
 {
-	char		**sorted = xcalloc(others->n + 1, sizeof(*sorted)), *line;
+	char		**sorted = xcalloc(others->n + 1, sizeof(*sorted));
+	char		 *line;
 	struct wbuf	  w;
 
 	for (size_t i = 0; i < others->n; i++)

@@ -389,7 +389,8 @@ record_query(struct store *s, uint64_t index, const struct prepared_query *was,
 	const struct prepared_query	*q = is != NULL ? is : was;
 	struct history_row		 r = {
 		.kind = TEXT(HISTORY_QUERY), .to = change_word(was, is),
-		.name = TEXT(str_or(q->name, "*")), .service = q->service.service
+		.name = TEXT(str_or(q->name, "*")),
+		.service = q->service.service
 	};
 	char				*before, *after;
 

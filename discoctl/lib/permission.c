@@ -135,7 +135,8 @@ warn_of_denial(struct ctl *c, const char *resource)
 	fflush(stdout);
 	fprintf(stderr, "Warning: the result may be incomplete, because %s "
 	    "lacks %s:read for some or all %ss.%s\n", token_given(&c->target) ?
-	    "the token" : "a request without a token", resource, resource,
+	    "the token" : "a request without a token", resource,
+	    strcmp(resource, "query") == 0 ? "name" : resource,
 	    token_given(&c->target) ? "" : " Use -token-file or "
 	    "CONSUL_HTTP_TOKEN, or run the command as root on a server.");
 	token_hint(c);

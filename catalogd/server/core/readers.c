@@ -1,5 +1,5 @@
 /*
- * The table of readers.  It has a row for each token, host, RPC method and name.
+ * The table of readers.  It has a row for each token, host, method and name.
  * The keys of one top-level folder share a row, whose name shrinks to the
  * deepest folder that has them all.
  *
@@ -107,7 +107,8 @@ readers_note_name(struct server_call *c)
 		return;
 	name = name_of(c, &note->resource);
 	/* The ID of a prepared query can be its secret. */
-	if (str_empty(name) || (note->resource == ACL_QUERY && uuid_valid(name)))
+	if (str_empty(name) ||
+	    (note->resource == ACL_QUERY && uuid_valid(name)))
 		return;
 	len = strnlen(name, NAME_MAX_LEN);
 	note->is_prefix = name[len] != '\0' ||
