@@ -16,6 +16,7 @@ FOREIGN = {
     "grpc_address", "nomad_job", "raw_exec", "shutdown_delay", "sidecar_task",  # Nomad
     "-templated-policy-file",  # Consul
     "proxy_pass",  # nginx
+    "limits.max_connections",  # the config of an upstream
     "dns_zone_check_period",  # PgBouncer
     "-flto", "-o", "-internal", "-proxy", "-sidecar-proxy",
     "accepted_payload_size", "close_notify", "ft_fs", "root_squash",
