@@ -166,6 +166,7 @@ see_rule_change(const struct acl *acl, const struct history_row *r)
 		return see_name(acl, ACL_INTENTION, r->service);
 	if (strcmp(r->kind, HISTORY_QUERY) == 0)
 		return see_name(acl, ACL_QUERY, r->name) &&
+		    see_service_name(acl, r->service) &&
 		    (strcmp(r->name, "*") != 0 || see_name(acl, ACL_QUERY, ""));
 	if (strcmp(r->kind, HISTORY_ENTRY) != 0)
 		return see_name(acl, ACL_ACL, "");
