@@ -72,6 +72,7 @@ struct catalogd {
 	struct ev_timer		*alive;
 	struct notes_own	*notes;		/* what others hear of us */
 	struct hint_relay	*hints;
+	struct maint_requests	*maint_requests;
 	struct leader		*leader;	/* do the servers have one? */
 	struct peer_table	 lan;
 	bool			 silent;	/* no server responds to rpcd */

@@ -95,9 +95,12 @@ on_options(struct ctl *c, const struct opt *opts, size_t n)
 	const char		*start = l->start, *equals = strchr(start, '=');
 	size_t			 nargs = 0;
 	const struct opt	*open = read_words(l, opts, n, &nargs);
+	const struct opt	*o = find_option(opts, n, "-node");
+	const char		*node = o != NULL && o->kind == OPT_STR ?
+				    *(const char **)o->value : NULL;
 
 	if (*start != '-' && open != NULL)
-		complete_option_value(c, open->name, start);
+		complete_option_value(c, open->name, node, start);
 	else if (*start != '-')
 		complete_argument(c, nargs, start);
 	else if (equals == NULL) {
@@ -106,7 +109,7 @@ on_options(struct ctl *c, const struct opt *opts, size_t n)
 			if (strncmp(opts[i].name, start, strlen(start)) == 0)
 				printf("-%s\n", opts[i].name);
 	} else if ((open = find_option(opts, n, start)) != NULL)
-		complete_option_value(c, open->name, equals + 1);
+		complete_option_value(c, open->name, node, equals + 1);
 }
 
 /* The command itself knows its options, and passes them to on_options(). */

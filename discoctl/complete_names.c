@@ -24,7 +24,7 @@ enum name_kind {
 	NAME_SERVICE = 1,
 	NAME_NODE = 2,
 	NAME_KEY = 4,
-	NAME_LOCAL = 8,		/* the ID of a service on this agent */
+	NAME_LOCAL = 8,		/* a service ID on this agent, or on -node */
 	NAME_QUERY = 16
 };
 
@@ -87,12 +87,13 @@ is_safe(const char *name)
 
 /*
  * Adds the names in a response: the keys of an object, the strings of an array,
- * or that member of each object in an array.  Frees the path.
+ * or that member of each object in an array or in "Services".  Frees the path.
  */
 static void
 add_names(struct ctl *c, char *path, const char *member, const char *start,
     struct strs *names)
 {
+	const struct json *rows;
 	struct answer list;
 	const char *name;
 
@@ -101,9 +102,11 @@ add_names(struct ctl *c, char *path, const char *member, const char *start,
 	if (!str_empty(c->target.datacenter))
 		add_param(&path, "dc", c->target.datacenter);
 	(void)request(c, "GET", path, NULL, NULL, &list);
-	for (const struct json *j = list.json == NULL ? NULL : list.json->child;
+	if (member == NULL || (rows = json_get(list.json, "Services")) == NULL)
+		rows = list.json;
+	for (const struct json *j = rows == NULL ? NULL : rows->child;
 	    j != NULL; j = j->next) {
-		if (list.json->type == JSON_OBJECT)
+		if (rows->type == JSON_OBJECT)
 			name = j->key;
 		else if (member != NULL)
 			name = text_of(j, member);
@@ -153,9 +156,11 @@ on_alarm(int signo)
 }
 
 static void
-complete_names(struct ctl *c, unsigned kinds, const char *start)
+complete_names(struct ctl *c, unsigned kinds, const char *node,
+    const char *start)
 {
 	struct strs names = { 0 };
+	char *path;
 	int null;
 
 	if (*start != '\0' && !is_safe(start))
@@ -168,7 +173,10 @@ complete_names(struct ctl *c, unsigned kinds, const char *start)
 	(void)alarm(PATIENCE_S);
 	if ((c->cmd->flags & CMD_HTTP) == 0)
 		c->target.addr = getenv("CONSUL_HTTP_ADDR");
-	if ((kinds & NAME_LOCAL) != 0)
+	if ((kinds & NAME_LOCAL) != 0 && node != NULL && is_safe(node)) {
+		xasprintf(&path, "/v1/catalog/node-services/%s", node);
+		add_names(c, path, "ID", start, &names);
+	} else if ((kinds & NAME_LOCAL) != 0 && node == NULL)
 		add_names(c, xstrdup("/v1/agent/services"), NULL, start,
 		    &names);
 	if ((kinds & NAME_SERVICE) != 0)
@@ -196,11 +204,12 @@ complete_argument(struct ctl *c, size_t position, const char *start)
 	for (size_t i = 0; i < NELEM(arguments); i++)
 		if (strcmp(arguments[i].command, c->cmd->name) == 0 &&
 		    position < arguments[i].count)
-			complete_names(c, arguments[i].kinds, start);
+			complete_names(c, arguments[i].kinds, NULL, start);
 }
 
 void
-complete_option_value(struct ctl *c, const char *option, const char *start)
+complete_option_value(struct ctl *c, const char *option, const char *node,
+    const char *start)
 {
 	for (size_t i = 0; i < NELEM(values); i++) {
 		if (strcmp(values[i].option, option) != 0 ||
@@ -208,7 +217,7 @@ complete_option_value(struct ctl *c, const char *option, const char *start)
 		    strcmp(str_or(values[i].command, c->cmd->name),
 		    c->cmd->name) != 0)
 			continue;
-		complete_names(c, values[i].kinds, start);
+		complete_names(c, values[i].kinds, node, start);
 		return;
 	}
 }

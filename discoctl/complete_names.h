@@ -12,6 +12,8 @@
 
 /* position counts the command's arguments from 0. */
 void complete_argument(struct ctl *, size_t position, const char *start);
-void complete_option_value(struct ctl *, const char *option, const char *start);
+/* node is the value of the command's -node, or NULL. */
+void complete_option_value(struct ctl *, const char *option, const char *node,
+    const char *start);
 
 #endif

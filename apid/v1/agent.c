@@ -21,6 +21,7 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/method.h"
 #include "common/types/agent.h"
+#include "common/types/maintenance.h"
 #include "common/types/names.h"
 #include "common/types/phase.h"
 
@@ -556,4 +557,26 @@ ep_agent_service_maintenance(struct request *r)
 		ask_catalogd(r, "Agent.Maintenance", &agent_maintenance_schema,
 		    &q, done_empty);
 	schema_clear(&agent_maintenance_schema, &q);
+}
+
+void
+ep_disco_maintenance(struct request *r)
+{
+	const char		*service = params_get(&r->params, "service");
+	struct maintenance_call	 q = { 0 };
+
+	/* An empty variable in a script must not drain the whole node. */
+	if (*r->tail == '\0' || (service != NULL && *service == '\0')) {
+		reply_text(r, 400, "Missing %s", *r->tail == '\0' ?
+		    "node name" : "service ID");
+		return;
+	}
+	FILL_WRITE(&q, r);
+	str_set(&q.node, r->tail);
+	str_set(&q.change.service_id, service);
+	str_set(&q.cause.by, r->asker.user);
+	if (maintenance_params(r, &q.change) == 0)
+		ask_catalogd(r, "Disco.Maintenance", &maintenance_call_schema,
+		    &q, done_empty);
+	schema_clear(&maintenance_call_schema, &q);
 }

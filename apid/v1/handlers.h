@@ -51,7 +51,7 @@ struct json *acl_body_tree(struct request *);
 	H(status_leader) H(status_peers)				\
 	H(operator_raft_configuration) H(operator_keyring)		\
 	H(operator_raft_peer) H(operator_autopilot) H(operator_health)	\
-	H(disco_downgrade)						\
+	H(disco_downgrade) H(disco_maintenance)				\
 	H(operator_transfer) H(operator_state) H(operator_usage)	\
 	H(coordinate_datacenters) H(coordinate_nodes)			\
 	H(coordinate_node) H(coordinate_update)				\

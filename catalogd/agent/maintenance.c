@@ -12,13 +12,8 @@
 #include "catalogd/agent/restart.h"
 #include "common/base/duration.h"
 #include "common/types/limits.h"
+#include "common/types/maintenance.h"
 #include "common/types/names.h"
-
-#define NODE_MAINT_DEFAULT						\
-	"Maintenance mode is enabled for this node, but no reason was "	\
-	"provided. This is a default message."
-
-#define MAINT_MAX_NS	(10LL * 365 * 86400 * NS_PER_S)
 
 void
 agent_maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
@@ -62,17 +57,7 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 		return;
 	}
 	memset(&n, 0, sizeof(n));
-	str_set(&n.chk.check_id, id);
-	str_set(&n.chk.name, s != NULL ? SERVICE_MAINTENANCE_NAME :
-	    "Node Maintenance Mode");
-	str_set(&n.chk.status, HEALTH_CRITICAL);
-	if (str_empty(reason))
-		reason = s != NULL ? SERVICE_MAINTENANCE_NOTES :
-		    NODE_MAINT_DEFAULT;
-	str_set(&n.chk.notes, reason);
-	str_set(&n.chk.type, MAINTENANCE_TYPE);
-	if (s != NULL)
-		str_set(&n.chk.service_id, s->svc.id);
+	maintenance_check_init(&n.chk, s == NULL ? NULL : s->svc.id, reason);
 	/* After a reboot, only checks with its token are synced with a service. */
 	if (s != NULL && (str_empty(token) || is_restart(reason)))
 		token = s->token;
@@ -113,7 +98,7 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 	    (s = agent_service_find(a, m->service_id)) == NULL)
 		return def_error(err, CALL_NOT_FOUND,
 		    "No service registered with ID \"%s\"", m->service_id);
-	if (m->lasts < 0 || m->lasts > MAINT_MAX_NS)
+	if (m->lasts < 0 || m->lasts > MAINTENANCE_MAX_NS)
 		return def_error(err, CALL_INVALID,
 		    "Invalid maintenance duration");
 	if (s != NULL && m->enable && strlen(SERVICE_MAINTENANCE) +
@@ -129,10 +114,7 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 	/* The wait of one restart must not end the maintenance of the next. */
 	if (s != NULL && !a->staging)
 		restart_cancel(a, s);
-	if (s != NULL)
-		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
-	else
-		id = xstrdup(NODE_MAINTENANCE);
+	id = maintenance_check_id(s == NULL ? NULL : s->svc.id);
 	if ((c = agent_check_find(a, id)) == NULL && s != NULL)
 		c = lost_placeholder(a, id, s->svc.id);
 	if (c != NULL && is_restart(m->reason) && !is_restart(c->chk.notes)) {
@@ -146,7 +128,11 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 	else if (c != NULL)
 		agent_maintenance_off(a, c);
 	free(id);
-	if (!a->staging)
-		alias_update_stale(a, now);
+	if (a->staging)
+		return 0;
+	alias_update_stale(a, now);
+	if (a->ops.maintained != NULL && !m->requested &&
+	    !is_restart(m->reason))
+		a->ops.maintained(s == NULL ? "" : s->svc.id, a->ops.arg);
 	return 0;
 }

@@ -13,6 +13,7 @@
 #include "common/types/downgrade.h"
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
+#include "common/types/maintenance.h"
 #include "common/types/phase.h"
 #include "common/types/shared.h"
 #include "common/types/virtual.h"

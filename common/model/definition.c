@@ -16,6 +16,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/limits.h"
+#include "common/types/maintenance.h"
 #include "common/types/names.h"
 
 #define INTERVAL_MIN_NS	NS_PER_S
@@ -300,7 +301,9 @@ check_id_reserved_for(const char *id)
 		return id + n;
 	return strcasecmp(id, SERF_HEALTH) == 0 ||
 	    strcasecmp(id, EXTERNAL_NODE_HEALTH) == 0 ||
-	    strcasecmp(id, NODE_MAINTENANCE) == 0 ? "" : NULL;
+	    strcasecmp(id, NODE_MAINTENANCE) == 0 ||
+	    strncasecmp(id, MAINTENANCE_REQUEST,
+	    strlen(MAINTENANCE_REQUEST)) == 0 ? "" : NULL;
 }
 
 static void

@@ -82,7 +82,9 @@ SCHEMA_DECLARE(agent_update, AGENT_UPDATE)
 	F(T, STR, , reason, "Reason", 0, NULL)				\
 	F(T, DUR, , lasts, "For", S_OPT, NULL) /* 0: until it is ended */ \
 	/* The agent ends it later; see catalogd/agent/restart.h. */	\
-	F(T, BOOL, , until_healthy, "UntilHealthy", S_OPT, NULL)
+	F(T, BOOL, , until_healthy, "UntilHealthy", S_OPT, NULL)	\
+	/* It comes from the servers; see maintenance.h. */		\
+	F(T, BOOL, , requested, "Requested", S_OPT, NULL)
 SCHEMA_DECLARE(agent_maintenance, AGENT_MAINTENANCE)
 
 /* Agent.Token: one of the agent's own tokens ("default"), "" takes it away. */

@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/maint_node.h"
 #include "discoctl/cmd/maint_wait.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
@@ -332,6 +333,7 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 	bool			 enable = false, disable = false;
 	bool			 restart = false;
 	const char		*reason = NULL, *service = NULL, *bad = NULL;
+	const char		*node = NULL;
 	int64_t			 lasts = 0, wait = NO_WAIT;
 	const struct opt	 opts[] = {
 		{ "disable", OPT_FLAG, &disable, NULL,
@@ -341,6 +343,9 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		{ "for", OPT_DUR, &lasts, "<duration>",
 		  "With -enable, end the maintenance automatically after this "
 		  "time.", NULL },
+		{ "node", OPT_STR, &node, "<name>",
+		  "Apply to this node, through the servers, and wait until its "
+		  "agent confirms.", NULL },
 		{ "reason", OPT_STR, &reason, "<string>",
 		  "With -enable, record this explanation.", NULL },
 		{ "restart", OPT_FLAG, &restart, NULL,
@@ -378,12 +383,25 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		bad = "The -wait option requires a positive duration";
 	else if (restart && (str_empty(service) || reason != NULL))
 		bad = "The -restart option requires -service, and no -reason";
+	else if (node == NULL && !str_empty(c->target.datacenter))
+		bad = "The -datacenter option requires -node";
+	else if (node != NULL && (restart || wait != NO_WAIT))
+		bad = "The -restart and -wait options do not work with -node; "
+		    "run the command on that node";
+	else if (node != NULL && (*node == '\0' ||
+	    (service != NULL && *service == '\0')))
+		bad = "The -node and -service options require a name";
+	else if (c->target.stale && (enable || disable || node == NULL))
+		bad = "The -stale option applies only to the list of a -node";
 	if (bad != NULL) {
 		fprintf(stderr, "%s\n", bad);
 		return 1;
 	}
 	if (!enable && !disable)
-		return maint_show(c);
+		return node != NULL ? maint_node_show(c, node) : maint_show(c);
+	if (node != NULL)
+		return maint_node_set(c, &(struct maint_change){ node,
+		    str_or(service, ""), reason, lasts, enable });
 	if (wait == NO_WAIT && restart)
 		socket_override_environment(c);
 	if (wait != NO_WAIT && maint_wait(c, service, wait, restart) == -1)

@@ -442,6 +442,9 @@ KINDS = {
     "Disco.ListIndex": rows(lambda d: {"Topic": 1001, "Key": d.one(SERVICES)}),
     "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),
+    "PUT /v1/disco/maintenance/": needs("node:write:n1", tail("n1?enable=true")),
+    "Disco.Maintenance": needs("node:write:n1", lambda d: {
+        "Node": "n1", "Maintenance": {"Enable": True, "ServiceID": d.one(IDS)}}),
 
     # Leases.
     "PUT /v1/disco/lease/register": rows(lambda d: ("", {**d.lease(), "TTL": "24h"}), weight=8),

@@ -30,6 +30,7 @@
 #include "common/types/downgrade.h"
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
+#include "common/types/maintenance.h"
 #include "common/types/phase.h"
 #include "common/types/shared.h"
 #include "common/types/virtual.h"
@@ -134,6 +135,7 @@ static const struct { const char *method, *json; } requests[] = {
 	    "\"Entry\":{\"Name\":\"new\"}}" },
 	{ "ConnectCA.Sign", CSR_OF_NODE1 },
 	{ "AutoEncrypt.Sign", CSR_OF_NODE1 },
+	{ "Disco.Maintenance", "{\"Node\":\"n-unseen\"}" },
 	{ "Disco.Report", "{\"Node\":\"n-unseen\"}" },
 	{ "Txn.Apply", "{\"Ops\":[{\"KV\":{\"Verb\":\"set\",\"DirEnt\":"
 	    "{\"Key\":\"new\"}}}]}" },

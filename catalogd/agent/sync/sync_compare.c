@@ -1,6 +1,7 @@
 /*
  * What the servers have of this node, against what there is: see sync_int.h.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
@@ -10,6 +11,7 @@
 #include "catalogd/agent/sync/sync_int.h"
 #include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
+#include "common/types/maintenance.h"
 #include "common/types/names.h"
 #include "common/types/virtual.h"
 
@@ -139,8 +141,29 @@ compare_services(struct agent *a, struct node_service_vec *remote,
 	}
 }
 
+/* Collects the IDs of maintenance requests, and of their checks. */
 static void
-compare_checks(struct agent *a, struct health_check_vec *remote)
+find_requests(const struct health_check_vec *remote, struct strmap *held)
+{
+	const struct health_check	*r;
+	const char			*target;
+	char				*id;
+
+	for (size_t i = 0; i < remote->n; i++) {
+		r = &remote->item[i];
+		target = maintenance_request_target(r->check_id);
+		if (target == NULL || !str_empty(r->service_id))
+			continue;
+		id = maintenance_check_id(target);
+		strmap_put(held, r->check_id, "");
+		strmap_put(held, id, "");
+		free(id);
+	}
+}
+
+static void
+compare_checks(struct agent *a, struct health_check_vec *remote,
+    const struct strmap *held)
 {
 	struct local_service	*s;
 	struct local_check	*l, key;
@@ -156,6 +179,14 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 		memset(&key, 0, sizeof(key));
 		key.chk.check_id = r->check_id;
 		l = RB_FIND(local_checks, &a->checks, &key);
+		/* Such a row stays until the agent has taken the request. */
+		if ((l == NULL || l->deleted) &&
+		    strmap_get(held, r->check_id) != NULL) {
+			if (l != NULL &&
+			    maintenance_check_target(r->check_id) != NULL)
+				agent_check_synced(a, l, true);
+			continue;
+		}
 		if (l == NULL) {
 			/* The leader's verdict on this node. */
 			if (strcmp(r->check_id, SERF_HEALTH) != 0 &&
@@ -203,8 +234,14 @@ void
 sync_compare(struct agent *a, struct node_service_list *remote,
     struct health_check_vec *checks, uint64_t max_gen)
 {
+	struct strmap	held = { 0 };
+
+	find_requests(checks, &held);
 	compare_node(a, remote->node);
 	compare_services(a, &remote->services, max_gen);
-	compare_checks(a, checks);
+	compare_checks(a, checks, &held);
 	resend_checks_of_renamed(a, &remote->services);
+	if (a->ops.compared != NULL)
+		a->ops.compared(held.n > 0, a->ops.arg);
+	strmap_clear(&held);
 }

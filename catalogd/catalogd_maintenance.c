@@ -1,0 +1,390 @@
+/*
+ * Reads this node's maintenance requests, applies each through the agent's API,
+ * and removes it once the servers have the result.  Only ordinary methods of
+ * the catalog are used, so a request is also taken from downgraded servers.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/remove.h"
+#include "catalogd/agent/touch.h"
+#include "catalogd/catalogd_maintenance.h"
+#include "common/base/log.h"
+#include "common/types/kv_session.h"
+#include "common/types/maintenance.h"
+
+#define CALL_MS		30000
+#define READ_GAP_MS	100	/* Any member of the pool can send events. */
+#define CHANGES_MAX	1024
+
+enum step {
+	STEP_NEW,
+	STEP_POSTPONED,		/* The next read makes it new again. */
+	STEP_APPLYING,
+	STEP_APPLIED,		/* It waits for anti-entropy. */
+	STEP_REMOVED		/* The call that removes it was sent. */
+};
+
+struct maint_request {
+	TAILQ_ENTRY(maint_request) entry;
+	struct catalogd		*catalogd;
+	struct health_check	 row;
+	const char		*service_id;	/* borrowed; "": the node */
+	char			*check_id;	/* of the maintenance */
+	struct maintenance_notes notes;
+	enum step		 step;
+	bool			 obsolete;	/* It must have no effect. */
+	bool			 listed;	/* in the latest response */
+	struct agent_wait	*wait;
+	struct route_call	*removal;
+};
+
+struct maint_requests {
+	TAILQ_HEAD(, maint_request) list;
+	struct route_call	*read;
+	uint64_t		 read_at;	/* the earliest next one */
+	bool			 wanted;	/* A read is due. */
+	bool			 failed;	/* The last one has failed. */
+	/* The wall times of local changes since that read, by service ID. */
+	struct strmap		 changes;
+};
+
+static void
+request_free(struct maint_request *q)
+{
+	if (q->wait != NULL)
+		agent_api_cancel(q->wait);
+	if (q->removal != NULL)
+		route_cancel(q->removal, q->catalogd->route);
+	TAILQ_REMOVE(&q->catalogd->maint_requests->list, q, entry);
+	schema_clear(&health_check_schema, &q->row);
+	schema_clear(&maintenance_notes_schema, &q->notes);
+	free(q->check_id);
+	free(q);
+}
+
+/* ---- reading ---- */
+
+static struct maint_request *
+request_new(struct catalogd *c, const struct health_check *row)
+{
+	struct maint_request	*q = xcalloc(1, sizeof(*q));
+	const char		*text = str_or(row->notes, "");
+	char			 err[128];
+	struct json		*tree;
+
+	q->catalogd = c;
+	schema_copy(&health_check_schema, &q->row, row);
+	q->service_id = maintenance_request_target(q->row.check_id);
+	q->check_id = maintenance_check_id(q->service_id);
+	tree = json_parse(text, strlen(text), err, sizeof(err));
+	q->obsolete = tree == NULL || schema_json_decode(
+	    &maintenance_notes_schema, tree, 0, &q->notes, err, sizeof(err),
+	    NULL) == -1 || q->notes.lasts_ns < 0 ||
+	    q->notes.lasts_ns > MAINTENANCE_MAX_NS ||
+	    gotime_ns(&q->notes.time) <= 0;
+	json_free(tree);
+	TAILQ_INSERT_TAIL(&c->maint_requests->list, q, entry);
+	return q;
+}
+
+/* A request that is already known is not applied twice. */
+static void
+note_row(struct catalogd *c, const struct health_check *row)
+{
+	struct maint_requests	*all = c->maint_requests;
+	struct maint_request	*q;
+	const char		*changed;
+
+	TAILQ_FOREACH(q, &all->list, entry)
+		if (str_equal(q->row.check_id, row->check_id) &&
+		    str_equal(q->row.notes, row->notes))
+			break;
+	if (q == NULL)
+		q = request_new(c, row);
+	q->listed = true;
+	q->row.modify_index = row->modify_index;
+	if (q->step == STEP_POSTPONED)
+		q->step = STEP_NEW;
+	else if (q->step == STEP_REMOVED && q->removal == NULL)
+		q->step = STEP_APPLIED;
+	changed = strmap_get(&all->changes, q->service_id);
+	q->obsolete |= changed != NULL &&
+	    strtoll(changed, NULL, 10) > gotime_ns(&q->notes.time);
+}
+
+static void
+on_read(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct catalogd			*c = arg;
+	struct maint_requests		*all = c->maint_requests;
+	struct maint_request		*q, *next;
+	struct indexed_health_checks	 rows;
+	const struct health_check	*row;
+
+	all->read = NULL;
+	catalogd_wake(c);
+	all->failed = status != CALL_OK || schema_decode_all(
+	    &indexed_health_checks_schema, body, len, &rows, &error) == -1;
+	if (all->failed) {
+		log_debug("cannot read this node's maintenance requests: %s",
+		    str_or(error, "no response"));
+		return;
+	}
+	for (size_t i = 0; i < rows.checks.n; i++) {
+		row = &rows.checks.item[i];
+		if (str_empty(row->service_id) &&
+		    maintenance_request_target(row->check_id) != NULL)
+			note_row(c, row);
+	}
+	schema_clear(&indexed_health_checks_schema, &rows);
+	TAILQ_FOREACH_SAFE(q, &all->list, entry, next)
+		if (q->listed)
+			q->listed = false;
+		else
+			request_free(q);
+	if (!all->wanted)
+		strmap_clear(&all->changes);
+}
+
+static void
+read_requests(struct catalogd *c, uint64_t now)
+{
+	struct maint_requests	*all = c->maint_requests;
+	char			 filter[] = "ServiceID == \"\"";
+	struct node_request	 q = {
+		.datacenter = c->conf.datacenter, .node = c->conf.node_name,
+		.token = agent_token(c->agent, TOKEN_AGENT),
+		.require_consistent = true, .filter = filter
+	};
+
+	all->wanted = false;
+	all->read_at = now + READ_GAP_MS;
+	all->read = route_call("Health.NodeChecks", &node_request_schema, &q,
+	    CALL_MS, on_read, c, c->route);
+}
+
+/* ---- applying ---- */
+
+static void
+on_applied(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct maint_request	*q = arg;
+
+	(void)body;
+	(void)len;
+	q->wait = NULL;
+	q->step = status == CALL_OK ? STEP_APPLIED : STEP_POSTPONED;
+	if (status != CALL_OK)
+		log_warnx("cannot apply %s: %s; will retry", q->row.check_id,
+		    str_or(error, "no response"));
+	catalogd_wake(q->catalogd);
+}
+
+static void
+apply(struct maint_request *q, int64_t lasts_ns, uint64_t now)
+{
+	struct agent_maintenance m = {
+		.service_id = (char *)(uintptr_t)q->service_id,
+		.enable = q->notes.enable, .reason = q->notes.reason,
+		.lasts = lasts_ns, .requested = true
+	};
+	const struct agent_caller caller = {
+		.acl = acl_new_manager(""), .secret = "", .shown = "",
+		.admin = true, .by = q->notes.by
+	};
+	struct wbuf		 body;
+
+	wb_init(&body, 0);
+	schema_encode_lean(&agent_maintenance_schema, &m, &body);
+	q->step = STEP_APPLYING;
+	q->wait = agent_api_call(q->catalogd->api, "Agent.Maintenance", body.p,
+	    body.len, &caller, now, on_applied, q);
+	wb_free(&body);
+	acl_drop(caller.acl);
+}
+
+/* Anti-entropy has left the leader's maintenance check alone until now. */
+static void
+remove_leaders_check(const struct maint_request *q)
+{
+	struct agent		*a = q->catalogd->agent;
+	struct local_check	*c = agent_check_any(a, q->check_id);
+
+	a->by = q->obsolete ? NULL : q->notes.by;
+	if (c == NULL)
+		agent_check_stray(a, q->check_id,
+		    agent_owner_of_id(a, q->service_id));
+	else if (c->deleted)
+		agent_check_touch(a, c);
+	a->by = NULL;
+}
+
+static void
+take(struct maint_request *q, uint64_t now)
+{
+	struct agent	*a = q->catalogd->agent;
+	int64_t		 lasts_ns = q->notes.enable ? q->notes.lasts_ns : 0;
+	int64_t		 age_ns;
+
+	q->step = STEP_APPLIED;
+	if (*q->service_id != '\0' &&
+	    agent_service_find(a, q->service_id) == NULL) {
+		if (agent_containers_awaits(a, q->service_id))
+			q->step = STEP_POSTPONED;
+		return;
+	}
+	if (!q->obsolete && q->notes.down && lasts_ns > 0 &&
+	    (age_ns = ev_wall_ns() - gotime_ns(&q->notes.time)) > 0) {
+		lasts_ns -= age_ns;
+		q->obsolete = lasts_ns <= 0;
+	}
+	if (q->obsolete || !q->notes.enable)
+		remove_leaders_check(q);
+	if (!q->obsolete)
+		apply(q, lasts_ns, now);
+}
+
+/* ---- confirming ---- */
+
+static bool
+is_synced(const struct maint_request *q)
+{
+	const struct local_check *c = agent_check_any(q->catalogd->agent,
+	    q->check_id);
+
+	return c == NULL || (c->in_sync && c->untold.why == NULL);
+}
+
+/* After a failure, the next full sync finds the request again. */
+static void
+on_removed(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct maint_request	*q = arg;
+
+	(void)body;
+	(void)len;
+	q->removal = NULL;
+	if (status != CALL_OK)
+		log_warnx("cannot confirm %s: %s; will retry", q->row.check_id,
+		    str_or(error, "no response"));
+}
+
+/* The index protects a newer request that has replaced this one. */
+static void
+confirm(struct maint_request *q)
+{
+	struct catalogd		*c = q->catalogd;
+	char			 verb[] = "delete-cas";
+	struct txn_check	 check = { .verb = verb, .check = q->row };
+	struct txn_op		 op = { .check = &check };
+	struct txn_request	 txn = {
+		.datacenter = c->conf.datacenter, .ops = { &op, 1, true },
+		.token = agent_token(c->agent, TOKEN_AGENT)
+	};
+
+	q->step = STEP_REMOVED;
+	q->removal = route_call("Txn.Apply", &txn_request_schema, &txn, CALL_MS,
+	    on_removed, q, c->route);
+}
+
+uint64_t
+maint_requests_run(struct catalogd *c, uint64_t now)
+{
+	struct maint_requests	*all = c->maint_requests;
+	struct maint_request	*q;
+	bool			 applying = false;
+
+	if (c->leaving)
+		return AGENT_NEVER;
+	TAILQ_FOREACH(q, &all->list, entry) {
+		if (q->step == STEP_NEW)
+			take(q, now);
+		if (q->step == STEP_APPLIED && is_synced(q))
+			confirm(q);
+		applying |= q->step == STEP_APPLYING;
+	}
+	/* A newer request must not overtake one that waits for the disk. */
+	if (!all->wanted || all->read != NULL || applying)
+		return AGENT_NEVER;
+	if (now < all->read_at)
+		return all->read_at;
+	read_requests(c, now);
+	return AGENT_NEVER;
+}
+
+/* ---- signs of a request ---- */
+
+static void
+want_read(struct catalogd *c)
+{
+	c->maint_requests->wanted = true;
+	catalogd_wake(c);
+}
+
+void
+maint_requests_event(struct catalogd *c, const struct bytes *node)
+{
+	const char	*own = str_or(c->conf.node_name, "");
+
+	if (node->n > 0 && node->n == strlen(own) &&
+	    strncasecmp((const char *)node->p, own, node->n) == 0)
+		want_read(c);
+}
+
+void
+maint_requests_compared(bool found, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	if (found || c->maint_requests->failed)
+		want_read(c);
+}
+
+/*
+ * A change on this host ends any earlier request that the agent has not seen.
+ * The clocks decide which is earlier, but only until the next read.
+ */
+void
+maint_requests_overrule(const char *service_id, void *arg)
+{
+	struct catalogd	*c = arg;
+	struct strmap	*changes = &c->maint_requests->changes;
+	char		 now[24];
+
+	(void)snprintf(now, sizeof(now), "%lld", (long long)ev_wall_ns());
+	if (changes->n < CHANGES_MAX || strmap_get(changes, service_id) != NULL)
+		strmap_put(changes, service_id, now);
+	want_read(c);
+}
+
+void
+maint_requests_start(struct catalogd *c)
+{
+	c->maint_requests = xcalloc(1, sizeof(*c->maint_requests));
+	TAILQ_INIT(&c->maint_requests->list);
+}
+
+void
+maint_requests_stop(struct catalogd *c)
+{
+	struct maint_requests	*all = c->maint_requests;
+	struct maint_request	*q, *next;
+
+	if (all == NULL)
+		return;
+	TAILQ_FOREACH_SAFE(q, &all->list, entry, next)
+		request_free(q);
+	if (all->read != NULL)
+		route_cancel(all->read, c->route);
+	strmap_clear(&all->changes);
+	free(all);
+	c->maint_requests = NULL;
+}

@@ -1,0 +1,56 @@
+/*
+ * Requests for the maintenance of another node or of its instances.
+ *
+ * The leader stores a request as a passing check of the node, and with it the
+ * critical maintenance check that the agent would register.  The agent applies
+ * the request, and then removes its check.  Only a token with node:write can
+ * write a check of the node, so a service cannot forge or cancel a request.
+ */
+#ifndef COMMON_TYPES_MAINTENANCE_H
+#define COMMON_TYPES_MAINTENANCE_H
+
+#include "common/types/agent.h"
+
+/* The ID of such a check.  The instance's ID follows, or nothing for a node. */
+#define MAINTENANCE_REQUEST	"_maintenance_request:"
+/* This gossip event names a node that has a new request. */
+#define MAINTENANCE_EVENT	"disco:maintenance"
+#define MAINTENANCE_MAX_NS	(10LL * 365 * 86400 * NS_PER_S)
+
+/* The body of Disco.Maintenance. */
+#define MAINTENANCE_CALL(F, T)						\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , node, "Node", 0, NULL)				\
+	F(T, STRUCT, agent_maintenance, change, "Maintenance", 0, NULL)	\
+	WRITE_REQUEST(F, T)						\
+	CAUSE_FIELD(F, T)
+SCHEMA_DECLARE(maintenance_call, MAINTENANCE_CALL)
+
+/*
+ * The JSON in the Notes of a request's check.  If the node was down, For counts
+ * from Time.  Otherwise it begins when the agent takes the request, so that a
+ * wrong clock cannot shorten it.
+ */
+#define MAINTENANCE_NOTES(F, T)						\
+	F(T, BOOL, , enable, "Enable", 0, NULL)				\
+	F(T, STR, , reason, "Reason", 0, NULL)				\
+	F(T, INT, , lasts_ns, "For", 0, NULL)				\
+	F(T, TIME, , time, "Time", 0, NULL)				\
+	F(T, BOOL, , down, "Down", 0, NULL)				\
+	F(T, STR, , by, "By", 0, NULL)
+SCHEMA_DECLARE(maintenance_notes, MAINTENANCE_NOTES)
+
+/*
+ * These return the ID of the maintenance check and of the request's check.
+ * The caller frees it.  An empty or NULL service ID stands for the node.
+ */
+char *maintenance_check_id(const char *service_id);
+char *maintenance_request_id(const char *service_id);
+/* These return the service ID within such an ID, or NULL for any other ID. */
+const char *maintenance_check_target(const char *check_id);
+const char *maintenance_request_target(const char *check_id);
+/* Fills in a zeroed check, except its node. */
+void maintenance_check_init(struct health_check *, const char *service_id,
+    const char *reason);
+
+#endif
