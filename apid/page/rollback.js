@@ -12,7 +12,7 @@ import { button, code, emptyState, loading, notice } from "./widgets.js";
 
 /**
  * @typedef {{ Key: string, Action: string, Reason: string }} Step
- * @typedef {{ Index: number, Time: string, Author: string, Deleted: number, Replaced: number }} Change
+ * @typedef {{ Index: number, Time: string, Author: string, AuthorDetail?: string, Deleted: number, Replaced: number }} Change
  * @typedef {{ ID: string, Version: number, Keys: Step[], Changes: Change[], Warnings: string[],
  *     Refusal: string, Incomplete: boolean }} Plan
  */
@@ -62,7 +62,7 @@ function changeTable(prefix, plan) {
 	/** @type {import("./widgets.js").Column<Change>[]} */
 	const columns = [
 		{ name: "Time", cell: c => Date.parse(c.Time) > 0 ? time(c.Time) : "Unknown" },
-		{ name: "Author", wide: true, cell: c => author(c.Author) },
+		{ name: "Author", wide: true, cell: c => author(c.AuthorDetail || c.Author) },
 		{ name: "Deleted", n: true, cell: c => c.Deleted },
 		{ name: "Replaced", n: true, cell: c => c.Replaced },
 		{ name: "", cell: c => c.Index - 1 === plan.Version ? el("span", { class: "tag" }, "selected") :

@@ -22,6 +22,7 @@ const EXPANDED = 5;		/* versions whose changes are shown at first */
  * @property {boolean} Deleted
  * @property {string} [Time]
  * @property {string} [Author]
+ * @property {string} [AuthorDetail]
  * @property {boolean} Current
  */
 
@@ -105,7 +106,7 @@ export function keyHistory(v, key) {
 					el("h2", {}, "Version " + version.ModifyIndex, " ",
 						version.Deleted ? el("span", { class: "tag" }, "deleted") :
 							version.Current ? el("span", { class: "tag" }, "current") : null),
-					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? [" by ", author(version.Author)] : "")),
+					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? [" by ", author(version.AuthorDetail || version.Author)] : "")),
 				version.Current || version.Deleted ? null : guard(button("Roll back", () => rollBack(v.signal, key, version, refresh)), ["key", key])),
 			details);
 	}

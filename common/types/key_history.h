@@ -52,7 +52,7 @@ SCHEMA_DECLARE(key_retention_list, KEY_RETENTION_LIST)
 
 /*
  * One state of a key.  The time is zero and the author is empty if the state is
- * older than the history.
+ * older than the history.  AuthorDetail is like ByDetail in history.h.
  */
 #define KEY_VERSION(F, T)						\
 	F(T, UINT, , modify_index, "ModifyIndex", 0, NULL)		\
@@ -61,6 +61,7 @@ SCHEMA_DECLARE(key_retention_list, KEY_RETENTION_LIST)
 	F(T, BOOL, , deleted, "Deleted", 0, NULL)			\
 	F(T, TIME, , time, "Time", 0, NULL)				\
 	F(T, STR, , author, "Author", 0, NULL)				\
+	F(T, STR, , author_detail, "AuthorDetail", S_OMIT|S_OPT, NULL)	\
 	F(T, BOOL, , current, "Current", 0, NULL)
 SCHEMA_DECLARE(key_version, KEY_VERSION)
 
@@ -135,6 +136,7 @@ SCHEMA_DECLARE(tree_step, TREE_STEP)
 	F(T, UINT, , index, "Index", 0, NULL)				\
 	F(T, TIME, , time, "Time", 0, NULL)				\
 	F(T, STR, , author, "Author", 0, NULL)				\
+	F(T, STR, , author_detail, "AuthorDetail", S_OMIT|S_OPT, NULL)	\
 	F(T, UINT, , deleted, "Deleted", 0, NULL)			\
 	F(T, UINT, , replaced, "Replaced", 0, NULL)
 SCHEMA_DECLARE(tree_change, TREE_CHANGE)

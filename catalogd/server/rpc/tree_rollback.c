@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
@@ -422,10 +423,18 @@ tree_plan_read(struct server *srv, const void *arg,
 {
 	const struct tree_plan_request	*req = arg;
 	struct planner			 p;
+	struct tree_change		*c;
 
 	planner_init(&p, srv, r->acl, req->key, req->version);
+	for (size_t i = 0; i < p.plan.changes.n; i++) {
+		c = &p.plan.changes.item[i];
+		c->author_detail = history_author_detail(srv, r->acl,
+		    c->author);
+	}
 	META_PUT(&p.plan, meta);
 	reply_encode(r, &tree_plan_schema, &p.plan);
+	for (size_t i = 0; i < p.plan.changes.n; i++)
+		free(p.plan.changes.item[i].author_detail);
 	planner_clear(&p);
 }
 
