@@ -1,15 +1,16 @@
 /*
- * What the views of tokens, policies and roles share, and "acl explain".
+ * What the views of tokens, policies, roles and intentions share, and "acl explain".
  */
-import { get, here, isHome, known, path, send, watch } from "./api.js";
+import { follow, get, here, isHome, known, path, send, watch } from "./api.js";
 import { actionDialog, failure, infoDialog } from "./dialog.js";
 import { compare, el, hash, put } from "./dom.js";
 import { guard } from "./permissions.js";
-import { button, code, emptyState, field, filteredList, heading, input, loading, notice, select } from "./widgets.js";
+import { button, code, emptyState, field, filteredList, heading, input, loading, notice, select, textarea } from "./widgets.js";
 
 /** The API writes tokens and policies in the agent's datacenter, so they are read there too. */
 export const LOCAL = { dc: "" };
 
+const POLL_MS = 3000;
 const PERMISSIONS = ["key", "service", "node", "intention", "session", "agent", "event", "query", "operator", "keyring", "acl"]
 	.flatMap(resource => (resource === "key" ? ["read", "list", "write"] : ["read", "write"]).map(access => resource + ":" + access));
 
@@ -50,23 +51,38 @@ export const deleteButton = ({ noun, plural }, id, ...effect) => guard(button("D
 	},
 }), "danger"), ["acl", ""]);
 
-/**
- * Returns a checkbox for each policy, or null after an error or if the user has left the view.
- * @param {import("./widgets.js").View} v @param {Link[] | undefined} linked
- */
-export async function policyChoice(v, linked) {
-	/** @type {Link[] | void} */
-	const policies = await get(path("acl", "policies"), { params: LOCAL }).catch(error => infoDialog("Cannot list the policies", failure(error)));
+/** @param {string} word @returns {string} */
+const capitalized = word => word[0].toUpperCase() + word.slice(1);
 
-	if (!policies || v.signal.aborted)
+/**
+ * Returns a checkbox for each policy or role, or null after an error or if the user has left the view.
+ * @param {import("./widgets.js").View} v @param {"policy" | "role"} noun @param {Link[] | undefined} linked
+ */
+export async function linkChoice(v, noun, linked) {
+	const plural = noun === "policy" ? "policies" : "roles";
+	/** @type {Link[] | void} */
+	const all = await get(path("acl", plural), { params: LOCAL }).catch(error => infoDialog("Cannot list the " + plural, failure(error)));
+
+	if (!all || v.signal.aborted)
 		return null;
-	const boxes = policies.sort((a, b) => compare(a.Name, b.Name)).map(p =>
-		input("policy-" + p.ID, { type: "checkbox", value: p.ID, checked: linked?.some(l => l.ID === p.ID) }));
+	const boxes = all.sort((a, b) => compare(a.Name, b.Name)).map(({ ID }) =>
+		input(noun + "-" + ID, { type: "checkbox", value: ID, checked: linked?.some(l => l.ID === ID) }));
 
 	return {
-		element: el("fieldset", {}, el("legend", {}, "Policies"), el("div", {}, boxes.map((box, i) => el("label", {}, box, policies[i].Name)))),
+		element: all.length === 0 ? null :
+			el("fieldset", {}, el("legend", {}, capitalized(plural)), el("div", {}, boxes.map((box, i) => el("label", {}, box, all[i].Name)))),
 		chosen: () => boxes.filter(b => b.checked).map(b => ({ ID: b.value })),
 	};
+}
+
+/**
+ * Returns the field for a description.  An input would join its lines, and a text area changes CR LF.
+ * @param {string} [text] @returns {{ element: HTMLElement, value: () => string }}
+ */
+export function descriptionField(text = "") {
+	const control = /[\r\n]/.test(text) ? textarea("description", text) : input("description", { value: text }), shown = control.value;
+
+	return { element: field("Description", control), value: () => control.value === shown ? text : control.value };
 }
 
 /**
@@ -84,9 +100,6 @@ async function aclsEnabled(v) {
 		v.main.append(notice("info", "Tokens, policies and roles are shown for this agent's datacenter."));
 	return !here.open;
 }
-
-/** @param {string} word @returns {string} */
-const capitalized = word => word[0].toUpperCase() + word.slice(1);
 
 /**
  * The view of all tokens, policies or roles.
@@ -114,31 +127,42 @@ export async function aclList(v, { noun, plural, summary, id, name }, create, ma
  * The view of one of them.  It watches the list, because the API reports a missing one as a denial.
  * @template Row
  * @param {import("./widgets.js").View} v @param {Kind} kind
- * @param {(row: Row) => Promise<{ summary?: string, actions: Content, content: Content }>} describe
+ * @param {(row: Row, signal: AbortSignal) => Promise<{ summary?: string, actions: Content, content: Content }>} describe
+ *     The signal is aborted when the page is drawn again.
  */
 export async function aclPage(v, { noun, plural, id, name }, describe) {
 	const wanted = v.rest.join("/"), title = capitalized(noun);
 	const parents = /** @type {[string, string][]} */ ([[capitalized(plural), "#/" + plural]]);
 	const top = el("div", {}, heading({ title, parents })), about = el("div", {}, loading());
-	let latest = "";
+	let latest = "", drawn = new AbortController();
+
+	/** @param {Row | undefined} row */
+	async function draw(row) {
+		drawn.abort();
+		const { signal } = drawn = new AbortController();
+		const page = row === undefined ? { content: emptyState(title + " not found", "No " + noun + " has the ID ", code(wanted), ".") } :
+			await describe(row, signal).catch(error => {
+				setTimeout(() => signal.aborted || draw(row), POLL_MS);
+				return { content: notice("bad", "Could not load the " + noun + ": " + error.message) };
+			});
+
+		if (signal.aborted)
+			return;
+		put(top, heading({ title: row === undefined ? title : name(row), parents, ...page }));
+		put(about, page.content);
+	}
 
 	v.main.append(top);
 	if (!await aclsEnabled(v))
 		return;
 	v.main.append(about);
-	watch(path("acl", plural), async (/** @type {Row[]} */ all) => {
+	v.signal.addEventListener("abort", () => drawn.abort());
+	watch(path("acl", plural), (/** @type {Row[]} */ all) => {
 		const row = all.find(r => id(r) === wanted), text = JSON.stringify(row);
 
-		if (text === latest)
-			return;
-		latest = text;
-		const page = row === undefined ? { content: emptyState(title + " not found", "No " + noun + " has the ID ", code(wanted), ".") } :
-			await describe(row).catch(error => ({ content: notice("bad", "Could not load the " + noun + ": " + error.message) }));
-
 		if (text !== latest)
-			return;
-		put(top, heading({ title: row === undefined ? title : name(row), parents, ...page }));
-		put(about, page.content);
+			draw(row);
+		latest = text;
 	}, { ...v, params: LOCAL });
 }
 
@@ -156,30 +180,57 @@ export async function readUnchanged(where, index) {
 }
 
 /**
- * Returns a form that shows whether a token has a permission, and by which rule.
- * @param {string} accessor @returns {HTMLElement}
+ * Returns a form that puts a question to the API, and keeps the verdict current until the user
+ * changes a field.  again() discards the verdict and asks at once.
+ * @param {AbortSignal} signal @param {Content} controls
+ * @param {() => { where: string, params: object, describe: (data: any) => Content }} question
+ * @returns {{ elements: HTMLElement[], again: () => void }}
  */
-export function explainForm(accessor) {
-	const permission = select("permission", PERMISSIONS), name = input("resource", { placeholder: "app/config" });
+export function verdictForm(signal, controls, question) {
 	const result = el("div", { id: "verdict", role: "status" });
-	let latest = 0;
+	/** @type {AbortController | null} */
+	let asking = null;
 
-	/** @param {Event} e */
-	async function onsubmit(e) {
-		const params = { ...LOCAL, permission: permission.value, name: name.value }, mine = ++latest;
-
-		e.preventDefault();
-		const verdict = await get(path("disco", "acl", "explain", accessor), { params }).then(
-			(/** @type {{ Allowed: boolean, Reason: string } | null} */ v) => v === null ? notice("bad", "This token does not exist.") :
-				notice(v.Allowed ? "ok" : "bad", el("strong", {}, v.Allowed ? "Allowed" : "Denied"), ": " + v.Reason), failure);
-
-		if (mine === latest)
-			put(result, verdict);
+	function clear() {
+		asking?.abort();
+		asking = null;
+		put(result);
 	}
 
+	function ask() {
+		const { where, params, describe } = question();
+
+		clear();
+		asking = new AbortController();
+		follow(where, data => put(result, describe(data)),
+			{ signal: asking.signal, params, every: POLL_MS, aside: true, failed: error => put(result, failure(error)) });
+	}
+
+	/** @param {Event} e */
+	function onsubmit(e) {
+		e.preventDefault();
+		ask();
+	}
+
+	signal.addEventListener("abort", clear);
+	return { elements: [el("form", { class: "toolbar", onsubmit, oninput: clear }, controls), result], again: () => asking !== null && ask() };
+}
+
+/** @param {boolean} allowed @param {...Content} detail @returns {HTMLElement} */
+export const verdict = (allowed, ...detail) => notice(allowed ? "ok" : "bad", el("strong", {}, allowed ? "Allowed" : "Denied"), ": ", detail);
+
+/**
+ * Returns a form that shows whether a token has a permission, and by which rule.
+ * @param {AbortSignal} signal @param {string} accessor @returns {HTMLElement}
+ */
+export function explainForm(signal, accessor) {
+	const permission = select("permission", PERMISSIONS), name = input("resource", { placeholder: "app/config" });
+	const form = verdictForm(signal, [field("Permission", permission), field("Resource name", name), el("button", {}, "Explain")], () => ({
+		where: path("disco", "acl", "explain", accessor),
+		params: { ...LOCAL, permission: permission.value, name: name.value },
+		describe: found => found === null ? notice("bad", "This token does not exist.") : verdict(found.Allowed, found.Reason),
+	}));
+
 	return el("section", {}, el("h2", {}, "Explain a permission"),
-		el("p", { class: "dim" }, "Find out whether this token has a permission, and which rule decides."),
-		el("form", { class: "toolbar", onsubmit, oninput: () => { latest++; put(result); } },
-			field("Permission", permission), field("Resource name", name), el("button", {}, "Explain")),
-		result);
+		el("p", { class: "dim" }, "Find out whether this token has a permission, and which rule decides."), form.elements);
 }

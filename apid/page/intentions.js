@@ -4,11 +4,13 @@
  * A write by names removes the IDs from all intentions of a destination, which
  * breaks tools that manage them by ID.  So the UI writes by ID where it can.
  */
-import { get, path, send, watch } from "./api.js";
-import { actionDialog, failure } from "./dialog.js";
-import { el, put, state } from "./dom.js";
+import { descriptionField, verdict, verdictForm } from "./acl.js";
+import { chosen, get, path, send, watch } from "./api.js";
+import { actionDialog } from "./dialog.js";
+import { el, state } from "./dom.js";
+import { allows, sourceOrigin } from "./mesh.js";
 import { guard } from "./permissions.js";
-import { button, code, field, filteredList, heading, input, notice, select } from "./widgets.js";
+import { button, code, field, filteredList, heading, input, select } from "./widgets.js";
 
 const ROUTE = path("connect", "intentions");
 
@@ -16,8 +18,11 @@ const ROUTE = path("connect", "intentions");
  * @typedef {object} Intention
  * @property {string} [ID]
  * @property {string} SourceName
+ * @property {string} [SourcePeer]
+ * @property {string} [SourceSamenessGroup]
  * @property {string} DestinationName
  * @property {string} [Action] Missing if it has HTTP permissions instead.
+ * @property {object} [JWT] The rules of the destination's entry.
  * @property {string} [Description]
  * @property {string} [Hash]
  */
@@ -26,7 +31,7 @@ const ROUTE = path("connect", "intentions");
 const shown = name => name === "*" ? "All services (*)" : name;
 
 /** @param {Intention} x @returns {string} */
-const keyOf = x => JSON.stringify([x.SourceName, x.DestinationName]);
+const keyOf = x => JSON.stringify([x.SourceName, sourceOrigin(x), x.DestinationName]);
 
 /** @param {string} source @param {string} destination */
 const byNames = (source, destination) => ({ source: "default/" + source, destination: "default/" + destination });
@@ -43,7 +48,7 @@ function write(method, x) {
 async function save(x, old) {
 	/** @type {Intention[]} */
 	const siblings = (await get(ROUTE)).filter((/** @type {Intention} */ s) => s.DestinationName === x.DestinationName);
-	const current = siblings.find(s => s.SourceName === x.SourceName);
+	const current = siblings.find(s => keyOf(s) === keyOf(x));
 
 	if (old === null && current !== undefined)
 		throw new Error("An intention between these services already exists. Edit that one instead.");
@@ -52,82 +57,123 @@ async function save(x, old) {
 	if (old === null && siblings.every(s => s.ID))
 		await send("POST", ROUTE, { body: JSON.stringify({ ...x, SourceType: "consul" }) });
 	else
-		await write("PUT", { ...current, ...x, Hash: undefined });
+		await write("PUT", { ...current, ...x, Hash: undefined, JWT: undefined });
 }
 
-/** @param {Intention | null} old null creates one. */
-function editIntention(old) {
+/**
+ * Deletes the intention for a peer or a sameness group from its entry.  The
+ * route by names would delete the one for the local service of that name.
+ * @param {Intention} x
+ */
+async function deleteFromEntry(x) {
+	const where = path("config", "service-intentions", x.DestinationName), dc = chosen();
+	/** @type {{ ModifyIndex: number, Sources: { Name: string, Peer?: string, SamenessGroup?: string }[] } | null} */
+	const entry = await get(where);
+	const Sources = entry?.Sources.filter(s => s.Name !== x.SourceName ||
+		sourceOrigin({ SourcePeer: s.Peer, SourceSamenessGroup: s.SamenessGroup }) !== sourceOrigin(x)) ?? [];
+
+	if (entry === null || Sources.length === entry.Sources.length)
+		return;
+	const params = { dc, cas: entry.ModifyIndex };
+
+	if (!await (Sources.length === 0 ? send("DELETE", where, { params }) :
+		send("PUT", path("config"), { params, body: JSON.stringify({ ...entry, Sources }) })))
+		throw new Error("Not deleted: another client has changed the intentions of this destination. Try again.");
+}
+
+/** @param {Intention | null} old null creates one. @param {() => Promise<void>} refresh */
+function editIntention(old, refresh) {
 	const source = input("source", { required: true, value: old?.SourceName, disabled: old !== null });
 	const destination = input("destination", { required: true, value: old?.DestinationName, disabled: old !== null });
-	const action = select("action", ["allow", "deny"], old?.Action), description = input("description", { value: old?.Description });
+	const action = select("action", ["allow", "deny"], old?.Action), description = descriptionField(old?.Description);
 
 	actionDialog({
 		title: old === null ? "New intention" : "Edit intention",
 		body: [field("Source service", source, "The service that connects, or * for all services."),
-			field("Destination service", destination), field("Action", action), field("Description", description)],
+			field("Destination service", destination), field("Action", action), description.element],
 		label: old === null ? "Create" : "Save",
 		need: () => ["intention", destination.value.trim()],
 		async run() {
 			await save({ SourceName: old?.SourceName ?? source.value.trim(), DestinationName: old?.DestinationName ?? destination.value.trim(),
-				Action: action.value, Description: description.value }, old);
+				Action: action.value, Description: description.value() }, old);
+			await refresh();
 			return old === null ? "Created the intention." : "Saved the intention.";
 		},
 	});
 }
 
-/** @param {Intention} x */
-function deleteIntention(x) {
+/** @param {Intention} x @param {() => Promise<void>} refresh */
+function deleteIntention(x, refresh) {
 	actionDialog({
 		title: "Delete this intention?",
-		body: el("p", {}, "Connections from ", code(x.SourceName), " to ", code(x.DestinationName),
-			" will then follow a less specific intention, or the default policy."),
+		body: sourceOrigin(x) ? el("p", {}, "This deletes the intention for ", code(x.SourceName), " of the " + sourceOrigin(x) +
+			". Connections from this cluster are not affected.") :
+			el("p", {}, "Connections from ", code(x.SourceName), " to ", code(x.DestinationName),
+				" will then follow a less specific intention, or the default policy."),
 		label: "Delete",
 		danger: true,
 		async run() {
-			await write("DELETE", x);
+			await (sourceOrigin(x) ? deleteFromEntry(x) : write("DELETE", x));
+			await refresh();
 			return "Deleted the intention.";
 		},
 	});
 }
 
-/** @returns {HTMLElement} */
-function checkForm() {
+/** @param {AbortSignal} signal @returns {ReturnType<typeof verdictForm>} */
+function checkForm(signal) {
 	const source = input("check-source", { required: true }), destination = input("check-destination", { required: true });
-	const result = el("div", { id: "verdict", role: "status" });
 
-	/** @param {Event} e */
-	async function onsubmit(e) {
+	return verdictForm(signal, [field("From", source), field("To", destination), el("button", {}, "Test")], () => {
 		const [from, to] = [source.value.trim(), destination.value.trim()];
 
-		e.preventDefault();
-		put(result, await get(ROUTE + "/check", { params: byNames(from, to) }).then(({ Allowed }) =>
-			notice(Allowed ? "ok" : "bad", el("strong", {}, Allowed ? "Allowed" : "Denied"), ": connections from ", code(from), " to ", code(to)),
-		failure));
-	}
+		return { where: ROUTE + "/check", params: byNames(from, to),
+			describe: ({ Allowed }) => verdict(Allowed, "connections from ", code(from), " to ", code(to)) };
+	});
+}
 
-	return el("section", {}, el("h2", {}, "Test a connection"),
-		el("form", { class: "toolbar", onsubmit }, field("From", source), field("To", destination), el("button", {}, "Test")), result);
+/**
+ * Returns what the intention does, and why if its action says otherwise.
+ * @param {Intention} x @returns {[effect: string, reason: string]}
+ */
+function effectOf(x) {
+	if (sourceOrigin(x))
+		return ["no effect", "disco supports only sources in this cluster."];
+	if (allows(x) || x.Action === "deny")
+		return [x.Action ?? "", ""];
+	return ["deny", "disco cannot enforce its " + (x.Action ? "JWT" : "HTTP") + " rules."];
+}
+
+/** @param {Intention} x @returns {import("./widgets.js").Content} */
+function showEffect(x) {
+	const [effect, reason] = effectOf(x);
+
+	return [sourceOrigin(x) ? el("span", { class: "tag" }, effect) : state(effect), reason ? el("p", { class: "dim" }, reason) : null];
 }
 
 /** @param {import("./widgets.js").View} v */
 export function intentions(v) {
 	v.main.append(heading({ title: "Intentions", summary: "Intentions allow or deny connections in the service mesh. The first match decides.",
-		actions: guard(button("New intention", () => editIntention(null), "primary"), ["intention", "", "write-any"]) }));
+		actions: guard(button("New intention", () => editIntention(null, refresh), "primary"), ["intention", "", "write-any"]) }));
 	const rows = filteredList(v, {
 		noun: "intention",
 		key: keyOf,
-		matches: x => [x.SourceName, x.DestinationName, x.Action, x.Description].join(" "),
+		matches: x => [x.SourceName, x.DestinationName, effectOf(x)[0], sourceOrigin(x), x.Description].join(" "),
 		none: "Without an intention, the default policy decides which services can connect.",
 		columns: [
-			{ name: "Source", cell: x => shown(x.SourceName) },
+			{ name: "Source", cell: x => [shown(x.SourceName), sourceOrigin(x) ? el("p", { class: "dim" }, "of the " + sourceOrigin(x)) : null] },
 			{ name: "Destination", cell: x => shown(x.DestinationName) },
-			{ name: "Action", cell: x => x.Action ? state(x.Action) : el("span", { class: "tag" }, "HTTP rules") },
+			{ name: "Action", cell: showEffect },
 			{ name: "Description", wide: true, cell: x => x.Description },
-			{ name: "", cell: x => [...x.Action ? [button("Edit", () => editIntention(x))] : [], button("Delete", () => deleteIntention(x), "danger")]
-				.map(b => guard(b, ["intention", x.DestinationName])) },
+			{ name: "", cell: x => [...x.Action && !sourceOrigin(x) ? [button("Edit", () => editIntention(x, refresh))] : [],
+				button("Delete", () => deleteIntention(x, refresh), "danger")].map(b => guard(b, ["intention", x.DestinationName])) },
 		],
 	});
+	const form = checkForm(v.signal);
 
-	v.main.append(checkForm());
-	watch(ROUTE, rows.set, v);
+	v.main.append(el("section", {}, el("h2", {}, "Test a connection"), form.elements));
+	const refresh = watch(ROUTE, (all, partial) => {
+		rows.set(all, partial);
+		form.again();
+	}, v);
 }

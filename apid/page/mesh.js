@@ -53,8 +53,17 @@ const NOBODY = "6f1b0c52-7d0e-4a39-9c55-0b8f3d2e71a4";
 /** @param {string} a @param {string} b @returns {boolean} */
 const same = (a, b) => a.toLowerCase() === b.toLowerCase();
 
-/** @param {Intention} x @returns {boolean} */
-const allows = x => x.Action === "allow" && !x.JWT;
+/**
+ * Like intention_allows() in C.  disco cannot enforce HTTP or JWT rules, so they deny.
+ * @param {{ Action?: string, JWT?: object }} x @returns {boolean}
+ */
+export const allows = x => x.Action === "allow" && (!x.JWT || JSON.stringify(x.JWT) === "[]");
+
+/**
+ * Returns where the intention's source is, or "" if that is this cluster.
+ * @param {{ SourcePeer?: string, SourceSamenessGroup?: string }} x @returns {string}
+ */
+export const sourceOrigin = x => x.SourcePeer ? "peer " + x.SourcePeer : x.SourceSamenessGroup ? "sameness group " + x.SourceSamenessGroup : "";
 
 /** @param {Instance} i @returns {boolean} */
 export const isHealthy = i => i.Checks.every(c => c.Status !== "critical");
@@ -95,7 +104,7 @@ async function readRules(signal, name, dc) {
 	/** @type {Intention[]} */
 	const all = Object.values(matches)[0] ?? [];
 
-	return { intentions: all.filter(x => !x.SourcePeer && !x.SourceSamenessGroup), byDefault: check.Allowed };
+	return { intentions: all.filter(x => sourceOrigin(x) === ""), byDefault: check.Allowed };
 }
 
 /** @param {Context} c @param {string | undefined} dc @returns {string} "" for the datacenter that the view shows. */

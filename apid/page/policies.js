@@ -1,7 +1,7 @@
 /*
  * ACL policies and their rules.
  */
-import { aclList, aclPage, deleteButton, editButton, LOCAL, readUnchanged } from "./acl.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, links, LOCAL, readUnchanged } from "./acl.js";
 import { get, path, request } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
@@ -26,19 +26,19 @@ const BUILT_IN = /^00000000-0000-0000-0000-00000000000[12]$/;
 /** @param {Policy | null} policy null creates one. */
 function editPolicy(policy) {
 	const name = input("name", { required: true, value: policy?.Name });
-	const description = input("description", { value: policy?.Description }), rules = textarea("rules", policy?.Rules);
+	const description = descriptionField(policy?.Description), rules = textarea("rules", policy?.Rules);
 
 	rules.placeholder = "key_prefix \"app/\" {\n  policy = \"read\"\n}";
 	actionDialog({
 		title: policy === null ? "New policy" : "Edit policy",
-		body: [field("Name", name), field("Description", description),
+		body: [field("Name", name), description.element,
 			field("Rules", rules, "HCL or JSON." + (policy === null ? "" : " A change applies to every token with this policy."))],
 		label: policy === null ? "Create" : "Save",
 		async run() {
 			const where = policy === null ? path("acl", "policy") : path("acl", "policy", policy.ID);
 			const current = policy === null ? {} : await readUnchanged(where, policy.ModifyIndex);
 			const response = await request("PUT", where,
-				{ body: JSON.stringify({ ...current, Name: name.value, Description: description.value, Rules: rules.value }) });
+				{ body: JSON.stringify({ ...current, Name: name.value, Description: description.value(), Rules: rules.value }) });
 			const warning = response.headers.get("X-Disco-Warning");
 
 			if (warning !== null)
@@ -48,16 +48,31 @@ function editPolicy(policy) {
 	});
 }
 
+/**
+ * Returns the roles with the policy, and the tokens that have it directly or through one of them.
+ * @param {string} id
+ */
+async function readUsers(id) {
+	/** @param {string} plural @param {object} link */
+	const read = (plural, link) => get(path("acl", plural), { params: { ...LOCAL, ...link } });
+	/** @type {import("./acl.js").Link[]} */
+	const roles = await read("roles", { policy: id });
+	const tokens = await Promise.all([read("tokens", { policy: id }), ...roles.map(r => read("tokens", { role: r.ID }))]);
+
+	return { roles, tokens: [...new Map(tokens.flat().map(t => [t.AccessorID, t])).values()] };
+}
+
 /** @param {Policy} listed */
 async function describe({ ID }) {
-	const [p, users] = await Promise.all([get(path("acl", "policy", ID), { params: LOCAL }),
-		get(path("acl", "tokens"), { params: { ...LOCAL, policy: ID } })]);
+	const [p, { roles, tokens }] = await Promise.all([get(path("acl", "policy", ID), { params: LOCAL }), readUsers(ID)]);
 
 	return {
 		summary: p.Description,
 		actions: BUILT_IN.test(ID) ? null : [deleteButton(KIND, ID, "Every token and role with the policy ", code(p.Name), " loses its rules."),
 			editButton("Edit", () => editPolicy(p))],
-		content: [facts([["ID", code(ID)], ["Datacenters", p.Datacenters?.length ? tags(p.Datacenters) : "All"], ["Linked tokens", linkedTokens(users)]]),
+		content: [facts([["ID", code(ID)], ["Datacenters", p.Datacenters?.length ? tags(p.Datacenters) : "All"],
+			["Linked roles", roles.length === 0 ? "None" : links("roles", roles)],
+			[roles.length === 0 ? "Linked tokens" : "Linked tokens, also through roles", linkedTokens(tokens)]]),
 			el("h2", {}, "Rules"), el("pre", { class: "rules" }, p.Rules?.trim() || "This policy has no rules.")],
 	};
 }

@@ -1,7 +1,7 @@
 /*
  * ACL roles, and what they grant.
  */
-import { aclList, aclPage, deleteButton, editButton, identities, links, LOCAL, policyChoice, readUnchanged } from "./acl.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, LOCAL, readUnchanged } from "./acl.js";
 import { get, path, send } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
@@ -17,19 +17,19 @@ const KIND = { noun: "role", plural: "roles", id: r => r.ID, name: r => r.Name,
 
 /** @param {View} v @param {Role | null} role null creates one. */
 async function editRole(v, role) {
-	const policies = await policyChoice(v, role?.Policies);
-	const name = input("name", { required: true, value: role?.Name }), description = input("description", { value: role?.Description });
+	const policies = await linkChoice(v, "policy", role?.Policies);
+	const name = input("name", { required: true, value: role?.Name }), description = descriptionField(role?.Description);
 
 	if (policies !== null)
 		actionDialog({
 			title: role === null ? "New role" : "Edit role",
-			body: [field("Name", name), field("Description", description), policies.element],
+			body: [field("Name", name), description.element, policies.element],
 			label: role === null ? "Create" : "Save",
 			async run() {
 				const where = role === null ? path("acl", "role") : path("acl", "role", role.ID);
 				const current = role === null ? {} : await readUnchanged(where, role.ModifyIndex);
 
-				await send("PUT", where, { body: JSON.stringify({ ...current, Name: name.value, Description: description.value, Policies: policies.chosen() }) });
+				await send("PUT", where, { body: JSON.stringify({ ...current, Name: name.value, Description: description.value(), Policies: policies.chosen() }) });
 				return (role === null ? "Created " : "Saved ") + name.value + ".";
 			},
 		});

@@ -1,7 +1,7 @@
 /*
  * ACL tokens.  A secret is shown once, when its token is created.
  */
-import { aclList, aclPage, deleteButton, editButton, explainForm, identities, links, policyChoice, readUnchanged } from "./acl.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, explainForm, identities, linkChoice, links, readUnchanged } from "./acl.js";
 import { path, send } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags, time } from "./dom.js";
@@ -30,7 +30,7 @@ const tokenName = t => t.Description || "Token " + t.AccessorID.slice(0, 8);
 
 /** @type {import("./acl.js").Kind} */
 const KIND = { noun: "token", plural: "tokens", id: t => t.AccessorID, name: tokenName,
-	summary: "A token identifies a client, and has the permissions of its policies." };
+	summary: "A token identifies a client, and has the permissions of its policies and roles." };
 
 /** @param {Token[]} all @returns {import("./widgets.js").Content} */
 export const linkedTokens = all => all.length === 0 ? "None" : links("tokens", all.map(t => ({ ID: t.AccessorID, Name: tokenName(t) })));
@@ -45,19 +45,19 @@ function showSecret(token) {
 
 /** @param {View} v @param {Token | null} token null creates one. */
 async function editToken(v, token) {
-	const policies = await policyChoice(v, token?.Policies);
+	const policies = await linkChoice(v, "policy", token?.Policies), roles = policies && await linkChoice(v, "role", token?.Roles);
 
-	if (policies === null)
+	if (policies === null || roles === null)
 		return;
-	const description = input("description", { value: token?.Description }), ttl = input("ttl", { placeholder: "24h" });
+	const description = descriptionField(token?.Description), ttl = input("ttl", { placeholder: "24h" });
 
 	actionDialog({
 		title: token === null ? "New token" : "Edit token",
-		body: [field("Description", description), policies.element,
+		body: [description.element, policies.element, roles.element,
 			token === null ? field("Expires after", ttl, "Optional. Without it, the token does not expire.") : null],
 		label: token === null ? "Create" : "Save",
 		async run() {
-			const changes = { Description: description.value, Policies: policies.chosen() };
+			const changes = { Description: description.value(), Policies: policies.chosen(), Roles: roles.chosen() };
 
 			if (token === null) {
 				showSecret(await send("PUT", path("acl", "token"),
@@ -72,21 +72,21 @@ async function editToken(v, token) {
 	});
 }
 
-/** @param {View} v @param {Token} t */
-const describe = async (v, t) => ({
+/** @param {View} v @param {Token} t @param {AbortSignal} signal */
+const describe = async (v, t, signal) => ({
 	actions: [t.AccessorID === ANONYMOUS ? null :
 		deleteButton(KIND, t.AccessorID, "Every agent, program and user with the token ", code(tokenName(t)), " loses access."),
 	t.Legacy ? null : editButton("Edit", () => editToken(v, t))],
 	content: [facts([["Accessor ID", code(t.AccessorID)], ["Scope", t.Local ? "This datacenter" : "Global"],
 		["Created", time(t.CreateTime)], ["Expires", t.ExpirationTime ? time(t.ExpirationTime) : "Never"],
 		["Auth method", t.AuthMethod], ["Policies", t.Policies?.length ? links("policies", t.Policies) : "None"],
-		["Roles", links("roles", t.Roles)], ["Identities", tags(identities(t))]]), explainForm(t.AccessorID)],
+		["Roles", links("roles", t.Roles)], ["Identities", tags(identities(t))]]), explainForm(signal, t.AccessorID)],
 });
 
 /** @param {View} v */
 export function tokens(v) {
 	if (v.rest.length > 0)
-		return aclPage(v, KIND, (/** @type {Token} */ t) => describe(v, t));
+		return aclPage(v, KIND, (/** @type {Token} */ t, signal) => describe(v, t, signal));
 	return aclList(v, KIND, () => editToken(v, null), (/** @type {Token} */ t) => [t.Description, t.AccessorID,
 		...(t.Policies ?? []).map(p => p.Name), ...(t.Roles ?? []).map(r => "role " + r.Name), ...identities(t)].join(" "), [
 		{ name: "Accessor ID", cell: t => code(t.AccessorID.slice(0, 8)) },
