@@ -4,7 +4,7 @@
  * Every write is a check-and-set against the version that the edit began with.  If
  * another client writes first, the editor keeps the user's text and shows both.
  */
-import { chosen, here, path, send, watch } from "./api.js";
+import { ApiError, chosen, here, path, send, watch } from "./api.js";
 import { actionDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
 import { count, el, put } from "./dom.js";
@@ -62,9 +62,32 @@ function describe(key, entry) {
 	if (entry === null && key.includes("\ufffd"))
 		return notice("warn", "This key was not found. Its name may not be valid UTF-8, and the UI cannot open such a key.");
 	if (entry === null)
-		return notice("info", "This key does not exist. Select Save to create it.");
+		return notice("info", "This key does not exist.");
 	return [facts([["Size", count(bytesOf(entry.Value ?? "").length, "byte")], ["Modify index", entry.ModifyIndex],
 		["Flags", entry.Flags], ["TTL", entry.TTL && entry.TTL + ", restarted by each save"]]), writeRefusal(entry)];
+}
+
+/**
+ * Returns what has happened to the key since the edit began.  A deletion and an expiry look the same.
+ * @param {Edit} edit @param {Entry | null} entry @returns {string}
+ */
+function interference(edit, entry) {
+	if (entry === null)
+		return edit.ttl ? "expired or was deleted" : "was deleted";
+	return (edit.index === 0 ? "was created" : "was changed") + " by another client";
+}
+
+/** @param {Entry | null} entry @param {import("./value.js").Editable} value @returns {boolean} */
+const holds = (entry, value) => entry !== null && String(bytesOf(entry.Value ?? "")) === String(encodeValue(value));
+
+/** The error of a write that the servers may have applied. */
+class UnknownResult extends Error {}
+
+/** @param {unknown} error @returns {never} */
+function notSaved(error) {
+	if (error instanceof Error && !(error instanceof UnknownResult))
+		error.message = "Not saved: " + error.message;
+	throw error;
 }
 
 const HINTS = {
@@ -81,20 +104,24 @@ export function keyEditor(v, key) {
 	const area = textarea("value"), valueField = field("Value", area, " ");
 	const about = el("div", {}, loading()), conflict = el("div", { id: "conflict" }), result = el("div", { role: "status" });
 	const lock = el("div", { id: "lock" }), showLock = lockPanel(v, key, lock);
-	const save = el("button", { class: "primary" }, "Save");
+	const save = el("button", { class: "primary" }, "Save"), unsaved = el("div", { id: "unsaved", role: "status" });
 	const discard = button("Discard changes", reset), remove = button("Delete", confirmDelete, "danger");
-	const form = el("form", { hidden: true, onsubmit }, valueField, el("div", { class: "buttons" }, save, discard, remove));
+	const form = el("form", { hidden: true, onsubmit }, unsaved, valueField, el("div", { class: "buttons" }, save, discard, remove));
 	/** @type {Entry | null} */
 	let stored = null;
 	let edit = editOf(null), saving = false;
+	/** @type {{ index: number, value: import("./value.js").Editable } | null} A write without a known result. */
+	let unconfirmed = null;
 
 	const isDirty = () => area.value !== edit.original.text;
 
 	function keepDraft() {
-		if (isDirty())
+		if (isDirty()) {
 			drafts.set(id(), { ...edit, text: area.value });
-		else
+		} else {
 			drafts.delete(id());
+			put(unsaved);
+		}
 	}
 
 	function drawConflict() {
@@ -103,10 +130,11 @@ export function keyEditor(v, key) {
 		if (saving || current.index === edit.index)
 			return put(conflict);
 		put(conflict, notice("warn",
-			el("h2", {}, "Another client " + (stored === null ? "deleted" : "changed") + " this key while you were editing it"),
+			el("h2", {}, "This key " + interference(edit, stored) + " while you were editing it"),
 			el("p", {}, "Your text is not saved. These are its differences from the current value:"),
 			showDiff(current.original.text, area.value),
-			writeRefusal(stored) ? null : guard(button("Overwrite with my text", confirmOverwrite, "danger"), ["key", key])));
+			writeRefusal(stored) ? null : guard(button(stored === null ? "Create it with my text" : "Overwrite with my text",
+				confirmOverwrite, "danger"), ["key", key])));
 	}
 
 	function draw() {
@@ -125,6 +153,7 @@ export function keyEditor(v, key) {
 	function reset() {
 		edit = editOf(stored);
 		area.value = edit.original.text;
+		unconfirmed = null;
 		keepDraft();
 		put(result);
 		draw();
@@ -138,8 +167,14 @@ export function keyEditor(v, key) {
 		if (draft !== undefined) {
 			edit = draft;
 			area.value = draft.text;
+			put(unsaved, notice("warn", "This text is not saved. It was restored from your earlier edit."));
 		}
 		stored = entries?.[0] ?? null;
+		if (unconfirmed !== null && stored?.ModifyIndex !== unconfirmed.index && holds(stored, unconfirmed.value)) {
+			edit = { ...editOf(stored), original: unconfirmed.value };
+			unconfirmed = null;
+			put(result, isDirty() ? [] : notice("ok", "Saved."));
+		}
 		const current = editOf(stored), { text, format } = current.original;
 
 		if (!isDirty()) {
@@ -153,11 +188,14 @@ export function keyEditor(v, key) {
 	}
 
 	/**
-	 * Writes the text if the key still has that index.  The flags and the TTL stay as they are.
-	 * @param {number} index @returns {Promise<boolean>}
+	 * Writes the text if the key still has that index, or throws.  The flags and the TTL stay as they are.
+	 *
+	 * After an error, the key's value decides.  The response may have been lost, and
+	 * the browser may have repeated the request, whose check-and-set then fails.
+	 * @param {number} index
 	 */
 	async function write(index) {
-		const value = { text: area.value, format: edit.original.format }, before = edit;
+		const value = { text: area.value, format: edit.original.format }, body = encodeValue(value), before = edit;
 		const { flags, ttl } = stored === null ? edit : editOf(stored);
 		const route = ttl ? path("disco", "kv", "expiring", key) : where;
 		/* If the watch has reported the write already, the edit is up to date. */
@@ -168,16 +206,25 @@ export function keyEditor(v, key) {
 		};
 
 		saving = true;
-		try {
-			if (!await send("PUT", route, { params: { cas: index, flags, ...ttl && { ttl } }, body: encodeValue(value) }))
-				return false;
+		unconfirmed = null;
+		/** @type {boolean | Error} */
+		const outcome = await send("PUT", route, { params: { cas: index, flags, ...ttl && { ttl } }, body }).catch(error => error);
+		const rejected = outcome instanceof ApiError && outcome.status >= 400 && outcome.status < 500;
+
+		if (outcome === true)
 			markSaved();
-			return true;
-		} finally {
-			await refresh();
-			saving = false;
-			draw();
-		}
+		else if (!rejected)
+			unconfirmed = { index, value };
+		await refresh();
+		saving = false;
+		draw();
+		if (rejected)
+			throw outcome;
+		if (unconfirmed === null)
+			return;
+		if (outcome instanceof Error)
+			throw new UnknownResult("The save was not confirmed, so it may or may not take effect: " + outcome.message);
+		throw new Error("this key " + interference({ ...before, index }, stored) + " first.");
 	}
 
 	/** @param {Event} e */
@@ -186,28 +233,19 @@ export function keyEditor(v, key) {
 		if (saving)
 			return;
 		put(result);
-		try {
-			await requireToken();
-			put(result, await write(edit.index) ? notice("ok", "Saved.") :
-				notice("bad", "Not saved: another client changed this key first."));
-		} catch (error) {
-			if (error instanceof Error)
-				error.message = "Not saved: " + error.message;
-			put(result, failure(error));
-		}
+		put(result, await requireToken().then(() => write(edit.index)).catch(notSaved).then(() => notice("ok", "Saved."), failure));
 	}
 
 	function confirmOverwrite() {
 		const current = editOf(stored);
 
 		actionDialog({
-			title: "Overwrite the other client's change?",
+			title: stored === null ? "Create this key again?" : "Overwrite the other client's change?",
 			body: showDiff(current.original.text, area.value),
-			label: "Overwrite",
-			danger: true,
+			label: stored === null ? "Create" : "Overwrite",
+			danger: stored !== null,
 			async run() {
-				if (!await write(current.index))
-					throw new Error("Not saved: the key has changed again. Select Cancel to see the new value.");
+				await write(current.index).catch(notSaved);
 				put(result);
 				return "Saved " + key + ".";
 			},
