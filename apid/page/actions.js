@@ -3,6 +3,7 @@
  *
  * A running agent owns its registrations, and only its own API changes them.  The
  * catalog's API is for nodes whose agent is dead, and for nodes without an agent.
+ * For maintenance on another node, the servers store a request that its agent applies.
  */
 import { chosen, get, here, isHome, path, send } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
@@ -14,7 +15,7 @@ import { button, code, field, input } from "./widgets.js";
 const MEMBER_ALIVE = 1;
 const LEASE_NODE = "_lease.";	/* how the names of the nodes that hold leases begin */
 
-/** @typedef {{ CheckID: string, Status: string }} Check */
+/** @typedef {{ CheckID: string, Status: string, Notes?: string }} Check */
 /** @typedef {import("./widgets.js").Content} Content */
 
 const isLocal = (/** @type {string} */ node) => isHome() && node === here.node;
@@ -22,37 +23,63 @@ const agentCheck = (/** @type {Check[]} */ checks) => checks.find(c => c.CheckID
 const hasLiveAgent = (/** @type {Check[]} */ checks) => agentCheck(checks)?.Status === "passing";
 
 /**
- * @param {string} name The node or the instance.
- * @param {string} where The route.
- * @param {boolean} enabled
- * @param {string} affected What leaves DNS.
- * @returns {HTMLButtonElement}
+ * Returns whether the request that the node's agent has yet to apply starts maintenance, or
+ * undefined if there is none.  See common/types/maintenance.h.
+ * @param {Check[]} checks @param {string} id @returns {boolean | undefined}
  */
-function maintenanceButton(name, where, enabled, affected) {
-	const label = enabled ? "End maintenance" : "Start maintenance";
+function pendingRequest(checks, id) {
+	const notes = checks.find(c => c.CheckID === "_maintenance_request:" + id)?.Notes;
 
-	return button(label, () => {
+	return notes === undefined ? undefined : /"Enable":\s*true/.test(notes);
+}
+
+/**
+ * @param {string} node @param {string} id The instance, or "" for the node.
+ * @param {boolean} enable @param {string} reason @returns {Promise<string>} The message of success.
+ */
+async function setMaintenance(node, id, enable, reason) {
+	const params = { enable, reason };
+
+	if (isLocal(node))
+		await send("PUT", id ? path("agent", "service", "maintenance", id) : path("agent", "maintenance"), { params });
+	else
+		await send("PUT", path("disco", "maintenance", node), { params: { ...params, ...id && { service: id } } });
+	return "Maintenance of " + (id || node) + (enable ? " has started." : isLocal(node) ? " has ended." : " ends when the agent confirms it.");
+}
+
+/**
+ * @param {string} node @param {Check[]} checks
+ * @param {{ ID: string, Service: string }} [instance] Without it, the button is for the node.
+ * @returns {Content}
+ */
+function maintenanceButton(node, checks, instance) {
+	const id = instance?.ID ?? "", pending = pendingRequest(checks, id);
+	const enabled = pending ?? checks.some(c => c.CheckID === (instance ? "_service_maintenance:" + id : "_node_maintenance"));
+	const label = enabled ? "End maintenance" : "Start maintenance", affected = instance ? "this instance" : "the services of this node";
+
+	function confirm() {
 		const reason = input("reason");
 
 		actionDialog({
-			title: label + " of " + name + "?",
-			body: enabled ? el("p", {}, "DNS returns " + affected + " again, if the other health checks pass.") :
+			title: label + " of " + (instance ? id + " on " : "") + node + "?",
+			body: [enabled ? el("p", {}, "DNS returns " + affected + " again, if the other health checks pass.") :
 				[el("p", {}, "DNS and health queries leave out " + affected + " until you end maintenance."),
 					field("Reason", reason, "Optional. It is shown to everyone who can read the health checks.")],
+			isLocal(node) || hasLiveAgent(checks) ? null : el("p", {}, "The node is down. Its agent applies the request when it returns.")],
 			label,
 			danger: !enabled,
-			async run() {
-				await send("PUT", where, { params: { enable: !enabled, reason: reason.value } });
-				return "Maintenance of " + name + " has " + (enabled ? "ended." : "started.");
-			},
+			run: () => setMaintenance(node, id, !enabled, reason.value),
 		});
-	});
+	}
+
+	return [guard(button(label, confirm), instance && isLocal(node) ? ["service", instance.Service] : ["node", node]),
+		pending === undefined ? null : el("p", { class: "hint" }, "The agent has not confirmed the " + (pending ? "start" : "end") + " yet.")];
 }
 
 /** @param {string} node @param {string[]} commands @returns {HTMLButtonElement} */
 function remoteButton(node, commands) {
 	return button("Manage", () => infoDialog("Use the agent on " + node,
-		el("p", {}, "Only the agent on ", code(node), " can do this. ", here.node === "" ?
+		el("p", {}, "Other changes need the agent on ", code(node), ". ", here.node === "" ?
 			"Your token lacks agent:read, so the UI cannot tell whether that agent serves this page." :
 			["This page is served by ", code(here.node), "."]),
 		el("p", {}, "Open the web UI of that agent, or run one of these commands on its host:"),
@@ -105,9 +132,6 @@ async function removeNode(node) {
 function nodeButton(node, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 
-	if (isLocal(node))
-		return maintenanceButton(node, path("agent", "maintenance"),
-			checks.some(c => c.CheckID === "_node_maintenance"), "the services of this node");
 	if (hasLiveAgent(checks))
 		return remoteButton(node, ["maint -enable", "maint -disable", "leave"]);
 	if (hasAgent && !isHome())
@@ -123,22 +147,26 @@ function nodeButton(node, checks) {
  * "leave" needs agent:write, and "force-leave" needs operator:write.
  * @param {string} node @param {Check[]} checks @returns {Content}
  */
-export const nodeActions = (node, checks) => guard(nodeButton(node, checks), ["node", node],
-	isLocal(node) || agentCheck(checks) === undefined ? ["node", node] : hasLiveAgent(checks) ? ["agent", node] : ["operator", ""]);
+export function nodeActions(node, checks) {
+	if (isLocal(node))
+		return maintenanceButton(node, checks);
+	if (agentCheck(checks) === undefined)
+		return guard(nodeButton(node, checks), ["node", node]);
+	return [maintenanceButton(node, checks),
+		guard(nodeButton(node, checks), ["node", node], hasLiveAgent(checks) ? ["agent", node] : ["operator", ""])];
+}
 
 /**
  * @param {string} node
  * @param {{ ID: string, Service: string }} instance
  * @param {Check[]} checks Including the node's.
- * @returns {HTMLButtonElement | HTMLButtonElement[]}
+ * @returns {HTMLButtonElement}
  */
-function instanceButtons(node, { ID: id, Service: service }, checks) {
+function instanceButton(node, { ID: id, Service: service }, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 	const commands = ["maint -enable -service=", "maint -disable -service=", "services deregister -id="]
 		.map(c => c + shellWord(id));
 
-	if (id === "consul" && hasAgent)
-		return [];		/* the leader registers it for each server */
 	if (node.startsWith(LEASE_NODE) && !checks.some(c => c.CheckID === "lease:" + id))
 		return button("Manage", () => infoDialog("Use a server",
 			el("p", {}, "The servers share this instance. Run one of these commands on any of them:"),
@@ -147,11 +175,9 @@ function instanceButtons(node, { ID: id, Service: service }, checks) {
 		return deregisterButton(id, "This ends the lease of the instance. It returns if its process registers it again.",
 			() => send("PUT", path("disco", "lease", "deregister", service + "/" + id)));
 	if (isLocal(node))
-		return [maintenanceButton(id, path("agent", "service", "maintenance", id),
-			checks.some(c => c.CheckID === "_service_maintenance:" + id), "this instance"),
-		deregisterButton(id, "This removes the instance and its checks from this agent. " +
+		return deregisterButton(id, "This removes the instance and its checks from this agent. " +
 			"If a configuration file defines it, it returns when the agent reloads.",
-		() => send("PUT", path("agent", "service", "deregister", id)))];
+		() => send("PUT", path("agent", "service", "deregister", id)));
 	if (hasLiveAgent(checks))
 		return remoteButton(node, commands);
 	return deregisterButton(id, ["This removes the instance on ", code(node), " and its checks from the catalog.",
@@ -160,7 +186,13 @@ function instanceButtons(node, { ID: id, Service: service }, checks) {
 
 /**
  * The catalog also lets a token that may write a node deregister its services.
- * @type {(...args: Parameters<typeof instanceButtons>) => Content}
+ * @param {string} node @param {{ ID: string, Service: string }} instance @param {Check[]} checks @returns {Content}
  */
-export const instanceActions = (node, instance, checks) => [instanceButtons(node, instance, checks)].flat().map(b =>
-	guard(b, ["service", instance.Service], isLocal(node) || hasLiveAgent(checks) ? ["service", instance.Service] : ["node", node]));
+export function instanceActions(node, instance, checks) {
+	const hasAgent = agentCheck(checks) !== undefined, running = isLocal(node) || hasLiveAgent(checks);
+
+	if (instance.ID === "consul" && hasAgent)
+		return [];		/* the leader registers it for each server */
+	return [isLocal(node) || hasAgent ? maintenanceButton(node, checks, instance) : null,
+		guard(instanceButton(node, instance, checks), ["service", instance.Service], running ? ["service", instance.Service] : ["node", node])];
+}

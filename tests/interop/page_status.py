@@ -393,7 +393,7 @@ def buttons():
 def offers(who, may_write, role):
     for view, lacks, always, *writes in (
             ("services/web", "service", [], "Manage", "Start maintenance", "Deregister"),
-            ("nodes/node2", "node", [], "Manage"),
+            ("nodes/node2", "node", [], "Manage", "Start maintenance"),
             ("tokens", "acl", [], "New token"), ("policies", "acl", [], "New policy"),
             ("roles", "acl", [], "New role"), ("roles/" + role["ID"], "acl", [], "Edit", "Delete"),
             ("intentions", "intention", ["Test"], "New intention", "Edit", "Delete"),
@@ -419,8 +419,8 @@ def narrow_token():
         key_prefix "new/" { policy = "write" }
         service "billing" { policy = "write" intentions = "write" }""")["SecretID"])
     go("services/billing")
-    equal("a token may manage its own service", buttons,
-          ({"Manage", "Start maintenance", "Deregister"}, set()))
+    equal("a token may manage its own service, but not drain it on another node", buttons,
+          ({"Manage", "Start maintenance", "Deregister"}, {"Start maintenance"}))
     go("intentions")
     equal("and create its intentions", buttons, ({"New intention", "Test"}, {"Edit", "Delete"}))
     go("kv")
