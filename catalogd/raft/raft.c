@@ -632,6 +632,15 @@ replica_last_contact(const struct replica *r, uint64_t *ms)
 	return true;
 }
 
+bool
+replica_last_leader(const struct replica *r, uint64_t *ms)
+{
+	uint64_t heard = rcore_leader_heard(r->core);
+
+	*ms = ev_now(r->ev) - heard;
+	return heard != 0;
+}
+
 void
 replica_sample_contact(const struct replica *r)
 {
