@@ -2,20 +2,32 @@
  * The HTTP API as the views need it: what is asked once, what is followed.
  * A follower asks again with the index of the last answer, so that an answer
  * comes when something has changed; it ends when its view is left.
+ *
+ * A browser has six connections for all its tabs of an agent.  The reads of a tab
+ * leave two of them to the heartbeat and to writes, and a hidden tab holds none.
  */
+import { dependency, forgetLink, whileWriting } from "./freshness.js";
 import { reader } from "./rows.js";
 
 const PAUSE_MS = 1000;		/* after an error, doubled up to the next */
-const PAUSE_MAX_MS = 15000;
+const PAUSE_MAX_MS = 4000;
+const READS_MAX = 4;		/* at a time */
+const WAIT_MS = 60000;		/* of a blocking query */
+const PROBE_MS = 3000, READ_MS = 30000, WRITE_MS = 60000;	/* time limits until a response begins */
+const BODY_MS = 120000;		/* and for the rest of it */
+export const HIDDEN_MS = 10000;	/* between two polls of a hidden tab */
 const BAD_NAME = "The UI cannot use this name, because the HTTP API does not accept it in a URL.";
 const GAP_MS = 1000;		/* between two changes that are shown */
-export const SHARE = 20;	/* of its time the page asks and draws one part of so many */
+const SHARE = 20;		/* of its time the page asks and draws one part of so many */
+const REST_MAX_MS = 10000;	/* unless it would then rest for longer */
 
 let datacenter = null;		/* null: the agent's own */
 let token = null;		/* of access control: nowhere else than here */
-let onLink = () => {}, onRefusal = () => {};
+let onRefusal = () => {};
 let instead = null;		/* who answers while no server leads */
-let turn = new AbortController();	/* aborted when that or the token changes */
+let turn = new AbortController();	/* aborted by restartReads() */
+let reads = 0;			/* that have a connection */
+const queue = [];		/* wakes the others */
 
 /* The agent that answers; "" where the token may not see that.  judged: there is
  * access control, and lists have only what the token may read.  open: the agent
@@ -38,6 +50,8 @@ export function meet(self, judged) {
 
 export function useDatacenter(dc) {
 	datacenter = dc || null;
+	forgetLink();
+	restartReads();
 }
 
 export const isHome = () => datacenter === null || datacenter === here.datacenter;
@@ -46,10 +60,10 @@ export const chosen = () => datacenter || "";
 /* null: as who has none. */
 export function useToken(secret) {
 	token = secret;
-	useKnown(null);		/* it is what the one before may see */
-	restartFollowers();
+	restartReads();
 }
 
+export const currentToken = () => token;
 export const hasToken = () => token !== null;
 
 /* fn(text, shown): the token may not see this; `shown`: though it did before. */
@@ -57,27 +71,23 @@ export function watchRefusals(fn) {
 	onRefusal = fn;
 }
 
-/* fn(error or null): whether the agent answers. */
-export function watchLink(fn) {
-	onLink = fn;
-}
-
 /*
- * fn(where, params): the answer that stands for the servers' own, or undefined.
- * null: they answer.
+ * fn(where, params, recorded): the answer that stands for the servers' own, or undefined.
+ * recorded is their last one, if there was any.  null: they answer.
  */
 export function useKnown(fn) {
-	const turns = (fn === null) !== (instead === null);
-
 	instead = fn;
-	if (turns)
-		restartFollowers();
+	restartReads();
 }
 
-function restartFollowers() {
-	turn.abort();
+/* Repeats the reads that wait for a response, and ends every rest(). */
+export function restartReads() {
+	const old = turn;
+
 	turn = new AbortController();
+	old.abort();
 }
+document.addEventListener("visibilitychange", restartReads);
 
 /*
  * Returns a route, whose last part may be any name.  A browser would resolve "."
@@ -134,12 +144,8 @@ export class ApiError extends Error {
 	}
 }
 
-async function errorOf(response) {
-	const text = await response.text();
-
-	/* The agent sends no text if a path has control characters. */
-	return new ApiError(response.status, text || (response.status === 400 ? BAD_NAME : ""));
-}
+/* The agent sends no text if a path has control characters. */
+const errorOf = ({ status, text }) => new ApiError(status, text || (status === 400 ? BAD_NAME : ""));
 
 /* A key's flags have 64 bits, which JSON.parse() would round.  They become a string. */
 const exactFlags = json => json.replace(/([{,]\s*"Flags":\s*)(\d+)/g, '$1"$2"');
@@ -158,39 +164,93 @@ const parseTotals = header => header === null ? null :
 	Object.fromEntries(header.split(", ").map(pair => pair.split("=")).map(([name, n]) => [name, Number(n)]));
 
 /*
+ * Returns the response, or throws if none begins within ms.  `restart` aborts only
+ * that wait, so that a large response on a slow link is not loaded over and over.
+ */
+async function fetchWithin(ms, address, { signal, restart, ...options }) {
+	const request = new AbortController(), abort = () => request.abort();
+	let timer = setTimeout(abort, ms);
+
+	for (const s of [signal, restart]) {
+		s?.addEventListener("abort", abort, { signal: request.signal });
+		if (s?.aborted)
+			abort();
+	}
+	try {
+		/* The browser's cache would put secrets on its disk. */
+		const r = await fetch(address, { ...options, cache: "no-store", signal: request.signal });
+
+		restart?.removeEventListener("abort", abort);
+		clearTimeout(timer);
+		timer = setTimeout(abort, BODY_MS);
+		return { url: r.url, ok: r.ok, status: r.status, type: r.type, headers: r.headers, text: await r.text() };
+	} catch (error) {
+		throw signal?.aborted ? error : new Error("The agent did not respond.");
+	} finally {
+		clearTimeout(timer);
+		abort();		/* removes the listeners */
+	}
+}
+
+/*
  * { text, index, partial, totals }; the text is JSON, null where there is nothing
  * (404).  partial: ACLs may have hidden entries.
  */
-async function answer(where, { params = {}, signal, accept = [] }) {
-	const made = instead !== null && isHome() ? instead(where, params) : undefined;
-
-	if (made !== undefined)
-		return { text: JSON.stringify(made), index: 0, partial: here.judged, totals: null };
-	/*
-	 * A token goes in a header, because URLs are logged.  The browser's cache would put
-	 * secrets on its disk.  A redirect would lead to another name.
-	 */
-	const r = await fetch(await url(where, params), { signal, cache: "no-store", redirect: where.includes("%2F") ? "manual" : "follow",
+async function read(where, ms, { params = {}, signal, restart, accept = [] }) {
+	/* A token goes in a header, because URLs are logged.  A redirect would lead to another name. */
+	const r = await fetchWithin(ms, await url(where, params), { signal, restart, redirect: where.includes("%2F") ? "manual" : "follow",
 		headers: token === null ? {} : { "X-Consul-Token": token } });
 	const missing = r.status === 404 || r.type === "opaqueredirect";
 
 	if (!r.ok && !missing && !accept.includes(r.status))
-		throw await errorOf(r);
-	const text = await r.text();
-
-	return { text: missing ? "null" : /^\/v1\/(disco\/)?kv/.test(where) ? exactFlags(text) : text,
+		throw errorOf(r);
+	return { text: missing ? "null" : /^\/v1\/(disco\/)?kv/.test(where) ? exactFlags(r.text) : r.text,
 		index: Number(r.headers.get("X-Consul-Index")), partial: isPartial(r), totals: r.headers.get("X-Disco-Totals") };
 }
 
-export async function get(where, options = {}) {
-	return JSON.parse((await answer(where, options)).text);
+/*
+ * Like read(), but waits for a connection, and marks an answer of useKnown() as a
+ * `substitute`.  recorded: the last answer that was none.
+ */
+async function answer(where, { recorded, ...options }) {
+	const { params = {} } = options;
+	const made = instead !== null && isHome() ? instead(where, params, () => recorded && JSON.parse(recorded.text)) : undefined;
+
+	if (made !== undefined)
+		return { text: JSON.stringify(made), index: 0, partial: here.judged, totals: recorded?.totals ?? null, substitute: true };
+	while (reads >= READS_MAX)
+		await new Promise(done => queue.push(done));
+	reads++;
+	try {
+		return await read(where, READ_MS + (params.wait ? WAIT_MS : 0), options);
+	} finally {
+		reads--;
+		queue.splice(0).forEach(wake => wake());
+	}
 }
 
 /* Returns [rows, totals].  If totals is null, the server has ignored ?rows. */
-export async function getPage(where, options) {
-	const a = await answer(where, options);
+export async function getPage(where, options = {}) {
+	const restart = turn.signal;
 
-	return [JSON.parse(a.text), parseTotals(a.totals)];
+	try {
+		const a = await answer(where, { ...options, restart });
+
+		return [JSON.parse(a.text), parseTotals(a.totals)];
+	} catch (error) {
+		if (restart.aborted && !options.signal?.aborted)
+			return getPage(where, options);
+		throw error;
+	}
+}
+
+export async function get(where, options = {}) {
+	return (await getPage(where, options))[0];
+}
+
+/* A read of the heartbeat.  It has a short time limit, and does not wait for other reads. */
+export async function probe(where, params = {}) {
+	return JSON.parse((await read(where, PROBE_MS, { params })).text);
 }
 
 /**
@@ -199,14 +259,16 @@ export async function getPage(where, options) {
  * @param {string} method
  * @param {string} where
  * @param {{ params?: object, body?: BodyInit }} [options]
- * @returns {Promise<Response>}
+ * @returns {Promise<{ headers: Headers, text: string }>}
  */
 export async function request(method, where, { params = {}, body } = {}) {
-	const r = await fetch(await url(where, params), { method, body, cache: "no-store", redirect: "error",
+	const response = fetchWithin(WRITE_MS, await url(where, params), { method, body, redirect: "error",
 		headers: { "X-Consul-Token": token ?? "anonymous", "X-Disco-Explain": "1" } });
+	/* That route takes a POST, but changes nothing. */
+	const r = await (where === path("internal", "acl", "authorize") ? response : whileWriting(response));
 
 	if (!r.ok)
-		throw await errorOf(r);
+		throw errorOf(r);
 	return r;
 }
 
@@ -215,20 +277,38 @@ export async function request(method, where, { params = {}, body } = {}) {
  * @param {Parameters<typeof request>} args
  */
 export async function send(...args) {
-	return JSON.parse(await (await request(...args)).text() || "null");
+	return JSON.parse((await request(...args)).text || "null");
 }
 
-export function pause(ms, signal) {
+/* Waits for ms, or until the signal is aborted or the reads restart. */
+export function rest(ms, signal, restart = turn.signal) {
+	const ends = [signal, restart].filter(Boolean);
+
 	return new Promise(done => {
-		const t = setTimeout(end, signal.aborted ? 0 : ms);
+		const t = setTimeout(end, ends.some(s => s.aborted) ? 0 : ms);
 
 		function end() {
 			clearTimeout(t);
-			signal.removeEventListener("abort", end);
+			ends.forEach(s => s.removeEventListener("abort", end));
 			done();
 		}
-		signal.addEventListener("abort", end);
+		ends.forEach(s => s.addEventListener("abort", end));
 	});
+}
+
+/*
+ * Returns a function that turns the ms of a round of work into those of the rest after
+ * it.  One slow round says nothing about the load, so the faster of the last two counts.
+ */
+export function pacer() {
+	let before = 0;
+
+	return ms => {
+		const work = Math.min(before, ms);
+
+		before = ms;
+		return Math.min(work * SHARE, REST_MAX_MS);
+	};
 }
 
 /* Aborted with either.  AbortSignal.any() is too new for some browsers. */
@@ -249,9 +329,8 @@ function either(a, b) {
 
 /*
  * Calls fn(data, partial, totals) with the first answer and each that differs.  every: ms
- * between two questions, for what has no index, or where others wait already: a
- * browser has six connections for all its pages of an agent.  aside: the view
- * does without it where the token may not see it, or no server leads.
+ * between two questions, for what has no index, or where others wait already.  aside: the
+ * view does without it where the token may not see it, or the servers do not have it.
  * failed(error) is called for errors that leave the caller without data.
  *
  * A blocking query's duration includes its wait, and so hides the server's work.
@@ -265,63 +344,66 @@ function either(a, b) {
  * @param {FollowOptions} options
  */
 export async function follow(where, fn, { signal, params = {}, every = 0, accept = [], aside = false, failed }) {
-	const read = reader();
-	let index = 0, wait = PAUSE_MS, last, partial, totals, until = either(signal, turn.signal);
+	const parse = reader(), pace = pacer();
+	let source = aside ? null : dependency(signal);
+	let index = 0, wait = PAUSE_MS, last, recorded, restart = turn.signal;
 	let changing = false, work = 0;		/* ms of the last request that did not block */
 
+	function fail(e) {
+		if (e.status === 403) {
+			source?.confirm();
+			if (!aside)
+				onRefusal(e.message, last !== undefined);
+		} else
+			source?.fail(e.message, last !== undefined);
+		if (failed !== undefined && (last === undefined || aside)) {
+			failed(e);
+			last = undefined;
+		}
+	}
+
 	while (!signal.aborted) {
-		const asked = performance.now();
-		const p = every === 0 && index > 0 && !changing ? { ...params, index, wait: "60s" } : params;
+		if (restart.aborted)
+			[restart, index, wait] = [turn.signal, 0, PAUSE_MS];
+		const asked = performance.now(), blocks = every === 0 && index > 0 && !changing && !document.hidden;
 		let a, data, came;
 
+		if (!blocks)
+			source?.ask();
 		try {
-			a = await answer(where, { params: p, signal: until, accept });
+			a = await answer(where, { params: blocks ? { ...params, index, wait: WAIT_MS / 1000 + "s" } : params, signal, restart, accept, recorded });
 			came = performance.now();
-			if (a.text !== last || a.partial !== partial || a.totals !== totals)
-				data = await read(a.text);
+			if (["text", "partial", "totals"].some(k => a[k] !== last?.[k]))
+				data = await parse(a.text);
 		} catch (e) {
-			if (until.aborted) {
-				until = either(signal, turn.signal);
-				index = 0;
-				continue;
-			}
-			if (e.status === 403 && !aside) {
-				onLink(null);
-				onRefusal(e.message, last !== undefined);
-				if (last === undefined)
-					failed?.(e);
-			} else if (failed !== undefined && (last === undefined || aside)) {
-				failed(e);
-				last = undefined;
-			} else if (!aside)
-				onLink(e);
-			await pause(wait, until);
+			if (!signal.aborted && !restart.aborted)
+				fail(e);
+			await rest(document.hidden ? HIDDEN_MS : wait, signal, restart);
 			wait = Math.min(wait * 2, PAUSE_MAX_MS);
+			index = 0;
 			continue;
 		}
 		if (signal.aborted)
 			return;
-		if (until.aborted)
-			until = either(signal, turn.signal);
-		onLink(null);
-		wait = PAUSE_MS;
-		const repeated = p === params && a.index === index;
+		const repeated = !blocks && a.index === index;
 
+		wait = PAUSE_MS;
 		changing = index > 0 && a.index > index;
 		index = a.index < index ? 0 : a.index;
+		last = a;
 		if (data !== undefined)
 			fn(data, a.partial, parseTotals(a.totals));
-		last = a.text;
-		partial = a.partial;
-		totals = a.totals;
-		if (p === params)
+		if (!a.substitute) {
+			recorded = a;
+			/* Once it is shown, the view depends on it, unless failed() takes it away. */
+			source ??= failed === undefined ? dependency(signal) : null;
+			source?.confirm();
+		}
+		if (!blocks)
 			work = came - asked;
-		const now = performance.now(), rest = (Math.min(work, came - asked) + now - came) * SHARE;
+		const now = performance.now(), gap = every || (index === 0 ? PAUSE_MS : repeated ? 0 : GAP_MS - (now - asked));
 
-		if (every > 0 || index === 0)
-			await pause(Math.max(every || PAUSE_MS, rest), until);
-		else
-			await pause(Math.max(repeated ? 0 : GAP_MS - (now - asked), rest), until);
+		await rest(Math.max(gap, document.hidden ? HIDDEN_MS : 0, pace(Math.min(work, came - asked) + now - came)), signal, restart);
 	}
 }
 

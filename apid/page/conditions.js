@@ -4,6 +4,7 @@
  */
 import { follow, here, isHome, path } from "./api.js";
 import { el, put, state, time } from "./dom.js";
+import { isCurrent } from "./freshness.js";
 import { facts, loading, notice } from "./widgets.js";
 
 const POLL_MS = 10000;
@@ -46,7 +47,7 @@ function card(c) {
 function show({ Conditions, NotChecked }, others) {
 	const none = Conditions.length > 0 ? "No other problems" : "No problems";
 	const skipped = (NotChecked ?? []).map(s => el("p", { class: "hint" }, "Not checked: " + s.Check + ". " + s.Reason));
-	const complete = (NotChecked ?? []).every(s => s.Check === "backups");
+	const complete = isCurrent() && (NotChecked ?? []).every(s => s.Check === "backups");
 
 	return others.length > 0 ? [el("ul", { class: "cards" }, others.map(card)), skipped] :
 		el("div", { class: "card" }, complete ? none + " were found with this agent or the servers." :
@@ -78,6 +79,7 @@ export function showConditions(v, section, isListed) {
 			put(place, notice("info", problem));
 		draw();
 	}
+	addEventListener("freshness", () => last !== null && take(last), { signal: v.signal });
 	section.append(el("h2", {}, "Diagnostics" + (isHome() ? "" : " of " + (here.datacenter || "this agent's datacenter"))), place);
 	follow(path("disco", "conditions"), (/** @type {Report | null} */ report) => take(report), {
 		signal: v.signal,

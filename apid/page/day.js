@@ -5,10 +5,10 @@
  * The rule of status.js applies at each moment.
  * What no row tells is unknown, never well.
  */
-import { clock, count } from "./dom.js";
+import { clock, count, duration } from "./dom.js";
 import { checkStatus, FIRST_RESULT_MS, LABELS, STATUSES } from "./status.js";
 
-const KEPT = 16;		/* rows that servers keep of one thing */
+export const KEPT = 16;		/* rows that servers keep of one thing */
 const SURE = 2000;		/* a class with fewer has lost none to make room */
 const SHOWN = 5;		/* spans that are put into words */
 
@@ -151,23 +151,45 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	return all;
 }
 
-/* "passing since 03:25; failing from 03:10 to 03:25 (disk full)" */
+/*
+ * Returns the times in which nothing was recorded, because there was no leader.  A server
+ * that has just started does not know how long that was, so all after the previous row is.
+ */
+export function leaderless(rows) {
+	return rows.flatMap((r, i) => {
+		const [, seconds] = (r.Kind === "leader" && /^there was no leader for (?:(\d+) seconds|an unknown time)$/.exec(r.Why)) || [0, 0];
+		const to = Date.parse(r.Time);
+
+		return seconds === 0 ? [] : [{ from: seconds ? to - seconds * 1000 : Date.parse(rows[i - 1]?.Time ?? r.Time), to, why: "no leader" }];
+	});
+}
+
+/* Returns the spans, of which those that are passing are unknown during the gap. */
+export function withGap(day, { from, to, why }) {
+	const cut = day.flatMap(s => s.state !== "passing" || s.to <= from || s.from >= to ? [s] : [{ ...s, to: from },
+		{ from: Math.max(s.from, from), to: Math.min(s.to, to), state: "unknown", why }, { ...s, from: to }].filter(p => p.from < p.to));
+	const joined = cut.filter((s, i) => s.state !== cut[i - 1]?.state);
+
+	return joined.map((s, i) => ({ ...s, to: joined[i + 1]?.from ?? day.at(-1).to }));
+}
+
+/* "passing since 03:25; failing for 15 minutes from 03:10 (disk full)" */
 export function words(day) {
 	const first = day[0], last = day.at(-1);
 	const told = day.filter(s => s.state !== "passing" || s === last).reverse(), more = told.length - SHOWN;
 
 	return told.slice(0, SHOWN).map(s => (LABELS[s.state] ?? s.state) +
 		(s === last ? s === first ? " throughout" : " since " + clock(s.from) :
-			s === first ? " until " + clock(s.to) : " from " + clock(s.from) + " to " + clock(s.to)) +
+			s === first ? " until " + clock(s.to) : " for " + duration(s.to - s.from) + " from " + clock(s.from)) +
 		(s.why ? " (" + s.why + ")" : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
 }
 
-/* Returns a short form for a caption, such as "passing since 03:25; 2 earlier problems". */
+/* Returns a short form for a caption, such as "passing since 03:25; 2 earlier problems, 40 seconds in all". */
 export function briefWords(day) {
 	const last = day.at(-1), earlier = day.slice(0, -1);
-	const n = earlier.filter(s => s.state === "critical" || s.state === "warning").length;
+	const problems = earlier.filter(s => s.state === "critical" || s.state === "warning"), n = problems.length;
 
 	return [(LABELS[last.state] ?? last.state) + (earlier.length === 0 ? " throughout" : " since " + clock(last.from)),
-		n > 0 && count(n, "earlier problem"),
+		n > 0 && count(n, "earlier problem") + ", " + duration(problems.reduce((ms, s) => ms + s.to - s.from, 0)) + (n > 1 ? " in all" : " long"),
 		earlier[0]?.state === "unknown" && "unknown until " + clock(earlier[0].to)].filter(Boolean).join("; ");
 }

@@ -57,10 +57,15 @@ function open(title, body, closeLabel, submit) {
 	return dialog;
 }
 
+const hasInput = () => document.querySelector("dialog.typed[open]") !== null;
+
 addEventListener("beforeunload", e => {
-	if (document.querySelector("dialog.typed[open]") !== null)
+	if (hasInput())
 		e.preventDefault();
 });
+
+/** Asks the user first if the dialog has input that is not saved. */
+export const mayCloseDialog = () => !hasInput() || confirm("Discard what you have entered in this dialog?");
 
 export function closeDialog() {
 	const dialog = /** @type {HTMLDialogElement | null} */ (document.getElementById("dialog"));

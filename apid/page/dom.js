@@ -28,6 +28,8 @@ function fill(e, attributes, content) {
 
 export const hash = (...parts) => "#/" + parts.map(encodeURIComponent).join("/");
 export const count = (n, one, many = one + "s") => n + " " + (n === 1 ? one : many);
+/* Returns a text that no other parts have, whatever characters they contain. */
+export const keyOf = (...parts) => JSON.stringify(parts);
 export const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 
 /* A word, a sign and a colour: none of them alone. */
@@ -66,6 +68,26 @@ export function time(at) {
 		d.toDateString() === new Date().toDateString() ? text : d.toLocaleDateString() + " " + text);
 }
 
+/* "26 seconds", "3 hours" */
+export function duration(ms) {
+	const seconds = Math.max(ms / 1000, 0);
+	const [size, unit] = [[86400, "day"], [3600, "hour"], [60, "minute"]].find(([s]) => seconds >= 2 * s) ?? [1, "second"];
+
+	return count(Math.floor(seconds / size), unit);
+}
+
+/* The time that has passed since `at`, which keeps counting. */
+export const age = at => el("span", { class: "age", "data-at": at }, duration(Date.now() - at));
+
+setInterval(() => {
+	for (const e of document.querySelectorAll(".age")) {
+		const text = duration(Date.now() - e.dataset.at);
+
+		if (e.textContent !== text)
+			e.textContent = text;
+	}
+}, 1000);
+
 /* A column without a name holds buttons. */
 const classOf = c => c.n ? "n" : c.wide ? "wide" : c.name === "" ? "actions" : null;
 
@@ -86,17 +108,29 @@ export function table(caption, columns, rows) {
 		el("tbody", {}, rows.map(r => line(columns, r))));
 }
 
-/* Puts content into a place, and the focus and the scroll back where they were. */
+/* Details that the user has opened or closed stay so.  Their data-key identifies them. */
+export function keepDetails(touched, place) {
+	for (const e of touched.length > 0 ? place.querySelectorAll("details[data-key]") : []) {
+		const old = touched.find(d => d.dataset.key === e.dataset.key);
+
+		if (old !== undefined) {
+			e.open = old.open;
+			e.dataset.touched = "1";
+		}
+	}
+}
+
+export const touchedDetails = place => [...place.querySelectorAll("details[data-touched]")];
+
+const markOf = e => e.getAttribute("href") || e.id || e.closest("details")?.dataset.key;
+
+/* Puts content into a place, and the focus, the scroll and open details back as they were. */
 export function put(place, ...content) {
-	const at = document.activeElement;
-	const mark = at !== null && place.contains(at) ? at.getAttribute("href") || at.id : null;
+	const at = document.activeElement, touched = touchedDetails(place);
+	const mark = at !== null && place.contains(at) ? markOf(at) : null;
 
 	place.replaceChildren(...content.flat(Infinity).filter(c => c !== null && c !== undefined));
-	if (mark === null)
-		return;
-	for (const e of place.querySelectorAll("a, [id]"))
-		if (e.getAttribute("href") === mark || e.id === mark) {
-			e.focus({ preventScroll: true });
-			break;
-		}
+	keepDetails(touched, place);
+	if (mark)
+		[...place.querySelectorAll("a, [id], summary")].find(e => markOf(e) === mark)?.focus({ preventScroll: true });
 }

@@ -32,14 +32,15 @@ import { button, code, facts, field, loading, notice, textarea } from "./widgets
  */
 
 /**
- * Unsaved edits by datacenter and key.  They outlast a visit to another view and
- * a change of token, but not the page.
+ * Unsaved edits by datacenter and key.  They outlast a visit to another view, but not the
+ * token.  A write that ends after a change of token must not add to the new map.
  * @type {Map<string, Edit & { text: string }>}
  */
-const drafts = new Map();
+let tokenDrafts = new Map();
 
+addEventListener("tokenchange", () => { tokenDrafts = new Map(); });
 addEventListener("beforeunload", e => {
-	if (drafts.size > 0)
+	if (tokenDrafts.size > 0)
 		e.preventDefault();
 });
 
@@ -98,7 +99,7 @@ const HINTS = {
 
 /** @param {import("./widgets.js").View} v @param {string} key */
 export function keyEditor(v, key) {
-	const dc = chosen(), where = path("kv", key);
+	const dc = chosen(), where = path("kv", key), drafts = tokenDrafts;
 	/* The agent's datacenter may be chosen by its name, or by default. */
 	const id = () => (dc === here.datacenter ? "" : dc) + "\n" + key;
 	const area = textarea("value"), valueField = field("Value", area, " ");

@@ -3,7 +3,7 @@
  * window are drawn, and of the others there is the height.  A row that did not
  * change stays the same element, with its focus, selection and open details.
  */
-import { el, head, line } from "./dom.js";
+import { el, head, keepDetails, line, touchedDetails } from "./dom.js";
 
 const BLOCK = 40;		/* rows */
 const NEAR = "600px 0px";	/* above and below the window */
@@ -27,14 +27,9 @@ function sync(body, want) {
 
 /* What somebody opened or closed in a row stays so when it is drawn anew. */
 function takeOver(old, fresh) {
-	const was = old.querySelectorAll("details"), is = fresh.querySelectorAll("details");
 	const at = old.contains(document.activeElement) ? document.activeElement : null;
 
-	for (let i = 0; i < is.length && i < was.length; i++)
-		if (was[i].dataset.touched) {
-			is[i].open = was[i].open;
-			is[i].dataset.touched = "1";
-		}
+	keepDetails(touchedDetails(old), fresh);
 	if (at === null)
 		return null;
 	const all = e => [...e.querySelectorAll("a, summary, button")];

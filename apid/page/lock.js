@@ -3,20 +3,11 @@
  */
 import { follow, path, send } from "./api.js";
 import { actionDialog } from "./dialog.js";
-import { count, el, hash, put } from "./dom.js";
+import { duration, el, hash, put } from "./dom.js";
 import { guard } from "./permissions.js";
 import { button, code, facts } from "./widgets.js";
 
 const POLL_MS = 10000;
-
-/** @param {number} seconds @returns {string} */
-function age(seconds) {
-	/** @type {[number, string][]} */
-	const units = [[86400, "day"], [3600, "hour"], [60, "minute"]];
-	const [size, unit] = units.find(([s]) => seconds >= 2 * s) ?? [1, "second"];
-
-	return count(Math.floor(seconds / size), unit);
-}
 
 /** @param {string} id */
 function confirmRelease(id) {
@@ -57,7 +48,7 @@ export function lockPanel(v, key, at) {
 
 		function draw() {
 			put(at, facts([["Held by node", session && el("a", { href: hash("nodes", session.Node) }, session.Node)],
-				["Session name", session?.Name], ["Held for", seconds > 0 && "at least " + age(seconds)],
+				["Session name", session?.Name], ["Held for", seconds > 0 && "at least " + duration(seconds * 1000)],
 				["Session TTL", session && (session.TTL || "none")], ["Behavior", session?.Behavior],
 				["If the lock is stuck", session ? guard(release, ["session", session.Node]) : release]]));
 		}

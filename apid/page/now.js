@@ -2,22 +2,22 @@
  * The first view: what fails, is in maintenance or is new, why and since when; the
  * other checks that do not pass; and the findings of "discoctl doctor".
  */
-import { follow, get, here, known, path } from "./api.js";
+import { follow, here, known, path } from "./api.js";
 import { author, shortToken } from "./author.js";
 import { showConditions } from "./conditions.js";
-import { statusAfter } from "./day.js";
-import { compare, count, el, hash, put, state, time } from "./dom.js";
+import { KEPT, statusAfter } from "./day.js";
+import { compare, count, duration, el, hash, keyOf, put, state, time } from "./dom.js";
+import { isCurrent, leader } from "./freshness.js";
 import { list } from "./list.js";
 import { ALL_ROWS } from "./paging.js";
-import { followHistory, followRuns, saw, showSince, since } from "./past.js";
+import { followHistory, followRuns, showSince, since, subjectOf } from "./past.js";
 import { authorize } from "./permissions.js";
 import { foldSidecars, ownerOf } from "./sidecars.js";
 import { badge, checkStatus, followChecks, LABELS, nodeChecks, noneHealthy, repeats, serviceHealth, share, statusOf,
 	UNUSABLE } from "./status.js";
-import { heading, loading, notice } from "./widgets.js";
+import { heading, loading } from "./widgets.js";
 
 const POLL_MS = 3000;
-const FAILED = 4;		/* a member's status */
 const HOUR_MS = 3600000;
 const MINUTE_MS = 60000;
 const SERVERS_MS = 30000;
@@ -25,11 +25,11 @@ const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
 const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
 const REASONS_SHOWN = 3;
 
-/* A dead node's other checks say nothing, so its failure explains the rest. */
+/* A dead node's other checks say nothing, so its failure explains the rest.  Otherwise the oldest does. */
 function causeOf(checks, status) {
-	const some = checks.filter(c => checkStatus(c) === status);
+	const some = checks.filter(c => checkStatus(c) === status).sort((a, b) => since(a) - since(b));
 
-	return some.find(c => c.CheckID === "serfHealth") ?? some[0];
+	return some.find(c => c.CheckID === "serfHealth" || c.CheckID === "_node_maintenance") ?? some[0];
 }
 
 function reason(c) {
@@ -40,8 +40,11 @@ function reason(c) {
 	return c.Name + (checkStatus(c) === "waiting" ? " has not run yet" : ": " + (c.Output.trim().split("\n")[0] || "no output"));
 }
 
+/* The reason of maintenance names the instance itself. */
+const whereOf = c => (c.ServiceID !== c.ServiceName && checkStatus(c) !== "maintenance" ? c.ServiceID + " on " : "") + c.Node + ": ";
+
 /* The last of them made it so. */
-const latest = checks => checks.map(since).reduce((a, s) => a === null || s?.at > a.at ? s : a, null);
+const latest = checks => checks.reduce((at, c) => Math.max(at, since(c)), 0);
 
 /* Returns the services that have critical checks.  The totals can be older than the checks. */
 function affected(index, totals) {
@@ -59,7 +62,7 @@ function affected(index, totals) {
 function problems(index, services) {
 	const rows = [];
 	const add = (section, view, name, order, status, element, causes) => rows.push({ section, view, name, order, status, element, causes,
-		text: element.lastChild.textContent, why: [...new Set(causes.map(c => (view === "nodes" ? "" : c.Node + ": ") + reason(c)))],
+		text: element.lastChild.textContent, why: [...new Set(causes.map(c => (view === "nodes" ? "" : whereOf(c)) + reason(c)))],
 		since: latest(causes) });
 
 	for (const { Name, Nodes, health } of services)
@@ -98,7 +101,7 @@ export const CHECKS = [
 	{ name: "Output", wide: true, cell: checkOutput },
 	{ name: "Since", cell: c => showSince(c.more) },
 ];
-export const checkKey = c => c.Node + "/" + c.CheckID;
+export const checkKey = c => keyOf(c.Node, c.CheckID);
 
 /* "2 services and 1 node are failing" */
 function headline(rows) {
@@ -110,31 +113,39 @@ function headline(rows) {
 
 	return [failing && failing + (services + nodes === 1 ? " is failing" : " are failing"),
 		down > 0 && count(down, "service has", "services have") + " no healthy instances"].filter(Boolean).join(", and ") ||
-		(here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing");
+		(!isCurrent() ? "The current health is unknown" :
+			here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing");
 }
 
-/* Says what is new to those who do not see it.  was, is: the rows by name. */
+/*
+ * Says what is new to those who do not see it.  was, is: the rows by name.  Returns the
+ * next `was`.  While the view is not current, a row can be missing without a recovery.
+ */
 function announce(was, is, say) {
 	for (const [k, p] of is)
 		if (!was.has(k))
 			say(p.name + ": " + p.text);
+	if (!isCurrent())
+		return new Map([...was, ...is]);
 	for (const [k, p] of was)
 		if (!is.has(k))
 			say(p.name + " has recovered");
+	return is;
 }
 
 /* sums is null if `services` has every service. */
-function totals(services, sums, leader) {
+function totals(services, sums, leaderName) {
 	const sum = fn => services.reduce((n, s) => n + fn(s.health.instances), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
 	const [failing, waiting, planned] = UNUSABLE.map(status => sum(t => t.by[status].length));
+	const sure = n => isCurrent() ? n : "unknown";
 
-	return [tile("Services", sums?.rows ?? services.length, "#/services"),
-		tile("Healthy instances", Math.max(0, (sums?.instances ?? sum(t => t.total)) - failing - waiting - planned), "#/services"),
-		tile("Failing instances", failing, "#/services?health=critical", failing > 0),
+	return [tile("Services", sure(sums?.rows ?? services.length), "#/services"),
+		tile("Healthy instances", sure(Math.max(0, (sums?.instances ?? sum(t => t.total)) - failing - waiting - planned)), "#/services"),
+		tile("Failing instances", failing || sure(0), "#/services?health=critical", failing > 0),
 		planned > 0 ? tile("In maintenance", planned, "#/checks?status=maintenance") : null,
 		waiting > 0 ? tile("Waiting", waiting, "#/checks?status=waiting") : null,
-		tile("Leader", leader || "None", "#/servers", !leader)];
+		tile("Leader", leaderName === "" ? "None" : leaderName ?? "unknown", "#/servers", leaderName === "")];
 }
 
 /* Returns a section with a table of problems(), and a function that selects and shows its rows. */
@@ -145,7 +156,7 @@ function problemSection(v, status, title, caption) {
 		{ name: "Reason", wide: true, cell: p => [p.why.slice(0, REASONS_SHOWN).map(text => el("div", {}, text)),
 			p.why.length > REASONS_SHOWN ? el("div", { class: "dim" }, "and " + (p.why.length - REASONS_SHOWN) + " more") : null] },
 		{ name: "Since", cell: p => showSince(p.since) },
-	], p => [p.view, p.name, p.text].join("/"), v.signal);
+	], p => keyOf(p.view, p.name, p.text), v.signal);
 	const element = el("section", { id: status, hidden: true }, el("h2", {}, title), rows.element);
 
 	return { element, set(all) {
@@ -158,38 +169,35 @@ function problemSection(v, status, title, caption) {
 
 export async function now(v) {
 	const top = heading({ title: "Overview" }), title = top.querySelector("h1"), placeholder = loading();
-	const wrong = el("div", {}), tiles = el("div", { class: "totals" }), findings = el("section", {});
+	const tiles = el("div", { class: "totals" }), findings = el("section", {});
 	const behind = el("section", { hidden: true }), past = el("section", { hidden: true }), busy = el("section", { hidden: true });
 	const sections = [problemSection(v, "critical", "Failing or unavailable", "Most severe first"),
 		problemSection(v, "maintenance", "In maintenance", "DNS and health queries leave these out"),
 		problemSection(v, "waiting", "Waiting for their first check", "These are not healthy until the check passes")];
 	const outputs = list(CHECKS, c => checkKey(c) + checkStatus(c), v.signal, since);
-	let index = null, bad = [], catalog = null, before = null, leader;
+	let index = null, bad = [], catalog = null, before = null;
 	let listed = new Map(), serverNames = new Map();	/* by a check's key, and by address */
 
 	behind.append(el("h2", {}, "Other checks that do not pass"), outputs.element);
-	v.main.append(top, wrong, placeholder, tiles, ...sections.map(s => s.element), findings, behind, busy, past);
+	v.main.append(top, placeholder, tiles, ...sections.map(s => s.element), findings, behind, busy, past);
 
 	function draw() {
-		const led = leader !== "";
+		const led = leader() !== "";
 
 		if (index === null || catalog === null) {
-			if (!led)
-				title.textContent = "The cluster has no leader";
+			title.textContent = led ? "Overview" : "The cluster has no leader";
 			return;
 		}
 		const services = affected(index, catalog.rows), found = problems(index, services), rows = found.filter(p => p.section === "critical");
 		const names = new Map(rows.map(p => [p.view + "/" + p.name, p])), causes = new Set(found.flatMap(p => p.causes));
 		const others = bad.filter(c => !causes.has(c) && !repeats(c) && checkStatus(c) !== "maintenance");
-		const text = led ? headline(rows) : "The cluster has no leader";
+		const text = led || rows.length > 0 ? headline(rows) : "The cluster has no leader";
 
-		if (leader !== undefined)
-			put(tiles, totals(services, catalog.sums, serverNames.get(leader) ?? leader?.replace(/:\d+$/, "")));
+		put(tiles, totals(services, catalog.sums, serverNames.get(leader()) ?? leader()?.replace(/:\d+$/, "")));
 		placeholder.remove();
 		title.textContent = text;
 		v.title(text);
-		announce(before || names, names, v.say);
-		before = names;
+		before = announce(before || names, names, v.say);
 		sections.forEach(s => s.set(found));
 		behind.hidden = others.length === 0;
 		outputs.set(count(others.length, "check"), others);
@@ -208,7 +216,6 @@ export async function now(v) {
 	const drawPast = hour(v, past, draw, r => listed.get(checkKey(r)) === r.To);
 
 	followChecks({ ...v, every: 0 }, (found, critical, warning) => {
-		saw(critical, index !== null);
 		index = found;
 		bad = [...critical, ...warning];
 		draw();
@@ -216,7 +223,7 @@ export async function now(v) {
 	follow(path("internal", "ui", "services"), (rows, partial, sums) => { catalog = { rows, sums }; draw(); },
 		{ ...v, every: POLL_MS, params: { stale: "", health: "critical", rows: ALL_ROWS } });
 	followRuns(v, draw);
-	servers(v, wrong, address => { leader = address; draw(); });
+	addEventListener("freshness", draw, { signal: v.signal });
 	follow(path("catalog", "service", "consul"), all => {
 		serverNames = new Map((all ?? []).map(s => [(s.Address.includes(":") ? "[" + s.Address + "]" : s.Address) + ":" + s.ServicePort, s.Node]));
 		draw();
@@ -245,12 +252,41 @@ function writers(v, at) {
 }
 
 /* A check that was "critical" may have been waiting, so that word is left out. */
-function change(r) {
+function transition(r) {
 	const short = r.Kind === "CA" ? r.To.replace(/^(root .{11}).*/, "$1…") : r.To;
 
 	if (r.Kind === "check" && r.To !== "deregistered")
 		return [r.From && r.From !== "critical" ? r.From + " → " : "", badge(statusAfter(r))];
 	return [r.From ? r.From + " → " : "", r.Kind === "member" && r.To !== "deregistered" ? state(r.To) : el("span", { title: short !== r.To && r.To }, short)];
+}
+
+function change(r) {
+	return [transition(r), r.lasted === undefined ? null : el("p", { class: "dim" }, "after " + duration(r.lasted))];
+}
+
+/* Adds to each row that ends a problem how long that has lasted.  The rows are the newest first. */
+function withDurations(rows) {
+	const previous = new Map();
+
+	return [...rows].reverse().map(r => {
+		const before = previous.get(subjectOf(r)), ends = before?.To === r.From && ["critical", "warning", "failed", "on"].includes(r.From);
+
+		previous.set(subjectOf(r), r);
+		return ends ? { ...r, lasted: Date.parse(r.Time) - Date.parse(before.Time) } : r;
+	}).reverse();
+}
+
+/* Returns a remark if the servers may have dropped some of these rows. */
+function dropped(rows) {
+	const counts = new Map();
+
+	for (const r of rows.filter(r => r.Kind === "check" || r.Kind === "member" || r.Kind === "maintenance"))
+		counts.set(subjectOf(r), [...counts.get(subjectOf(r)) ?? [], r]);
+	const full = [...counts.values()].filter(some => some.length >= KEPT)
+		.map(([r]) => (r.CheckID || r.ServiceID ? (r.CheckID || r.ServiceID) + " on " : "") + r.Node);
+
+	return full.length === 0 ? "" : ". Older changes of " + full.slice(0, REASONS_SHOWN).join(", ") +
+		(full.length > REASONS_SHOWN ? " and others" : "") + " may be missing, because the servers keep only the last " + KEPT;
 }
 
 function subject(r) {
@@ -259,7 +295,8 @@ function subject(r) {
 	if (r.Name)
 		return [r.Kind, " ", r.Kind === "binding-rule" ? r.Name.slice(0, 8) : r.Name, r.Kind === "intention" ? " → " + r.Service : ""];
 	return [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
-		r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
+		r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), r.ServiceID && r.ServiceID !== r.Service ? " (" + r.ServiceID + ")" : "",
+			" on "] : "",
 		r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""];
 }
 
@@ -273,7 +310,7 @@ function hour(v, at, fn, isListed) {
 		{ name: "Subject", cell: subject },
 		{ name: "Change", cell: change },
 		{ name: "Reason", wide: true, cell: r => [r.shown ? "" : r.Why, r.By ? el("p", { class: "dim" }, "by ", author(r.ByDetail || r.By, r.linked)) : ""] },
-	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name].join("/"), v.signal);
+	], r => keyOf(r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name), v.signal);
 
 	const clock = setInterval(draw, MINUTE_MS);
 	let all = [], linked = false;		/* the viewer may read tokens */
@@ -288,38 +325,16 @@ function hour(v, at, fn, isListed) {
 		});
 
 		at.hidden = late.length === 0;
-		rows.set(count(late.length, "change") + ", newest first", late);
+		rows.set(count(late.length, "change") + ", newest first" + dropped(late), late);
 	}
 	v.signal.addEventListener("abort", () => clearInterval(clock));
 	at.append(el("h2", {}, "Changes in the last hour"), rows.element);
 	if (here.judged)
 		authorize([["acl", "", "read"]]).then(([allowed]) => { linked = allowed; draw(); }, () => {});
 	followHistory(v, found => {
-		all = found;
+		all = withDurations(found);
 		draw();
 		fn();
 	});
 	return draw;
-}
-
-/* Without a leader nothing changes any more, whatever else is shown. */
-function servers(v, at, tell) {
-	let latest;
-
-	follow(path("status", "leader"), async leader => {
-		latest = leader;
-		tell(leader);
-		if (leader !== "")
-			return put(at);
-		const all = await get(path("agent", "members")).catch(() => []);
-		if (latest !== leader)
-			return;
-		const away = all.filter(m => m.Tags.role === "consul" && !m.Tags.nonvoter && m.Status === FAILED)
-			.map(m => m.Name);
-
-		put(at, notice("bad", el("strong", {}, "This data may be out of date."),
-			" The catalog cannot be updated without a leader. ",
-			away.length > 0 ? "Unreachable servers: " + away.join(", ") + ". " : "",
-			"Electing a leader requires more than half of the servers."));
-	}, { signal: v.signal, every: POLL_MS, aside: true });
 }

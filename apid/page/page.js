@@ -2,10 +2,11 @@
  * The frame of the page: which view is shown, by the address after #, and what
  * all of them have: the navigation, the datacenter, whether the agent answers.
  */
-import { watchAlone } from "./alone.js";
-import { follow, here, isHome, path, useDatacenter, watchLink } from "./api.js";
-import { closeDialog } from "./dialog.js";
+import { follow, here, isHome, path, useDatacenter } from "./api.js";
+import { closeDialog, mayCloseDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { isCurrent } from "./freshness.js";
+import { startHeartbeat } from "./heartbeat.js";
 import { intentions } from "./intentions.js";
 import { keys } from "./keys.js";
 import { map } from "./map.js";
@@ -32,10 +33,10 @@ const VIEWS = new Map(SECTIONS.flatMap(([, views]) => views.map(([address, , vie
 const ALIASES = new Map([["", "now"], ["overview", "now"], ["acls", "tokens"]]);
 
 const main = document.getElementById("main");
-const link = document.getElementById("link");
 const menu = document.getElementById("menu");
 const said = document.getElementById("said");
 let leave = null;		/* ends what the view follows */
+let viewTitle = "";
 
 /* "#/services/web?status=critical": its parts, decoded, and its parameters. */
 function place() {
@@ -67,9 +68,12 @@ function remember(name, value) {
 	history.replaceState(null, "", (location.hash.split("?")[0] || "#/") + (params.size > 0 ? "?" + params : ""));
 }
 
+/* A hidden tab shows nothing but its title. */
 function title(text) {
-	document.title = text + " · disco";
+	viewTitle = text;
+	document.title = (isCurrent() ? "" : "Out of date: ") + text + " · disco";
 }
+addEventListener("freshness", () => title(viewTitle));
 
 function notFound(v) {
 	v.main.append(heading({ title: "Page not found" }),
@@ -79,11 +83,7 @@ function notFound(v) {
 
 /* Turns the view's placeholders into an error.  follow() goes on trying. */
 function failed(error) {
-	const placeholders = main.querySelectorAll(".loading");
-
-	if (placeholders.length === 0 && error.status !== 403)
-		showLink(error);
-	for (const e of placeholders)
+	for (const e of main.querySelectorAll(".loading"))
 		e.textContent = error.status === 403 ? "This view cannot be displayed." : "This view could not be loaded. " + error.message;
 }
 
@@ -146,15 +146,6 @@ document.querySelector(".skip").addEventListener("click", e => {
 	main.focus();
 });
 
-function showLink(error) {
-	const text = error === null ? "" : "This page may be out of date. A request failed: " + error.message;
-
-	link.hidden = error === null;
-	if (link.textContent !== text)
-		link.textContent = text;
-}
-watchLink(showLink);
-
 menu.addEventListener("click", () => menu.setAttribute("aria-expanded", menu.getAttribute("aria-expanded") !== "true"));
 document.getElementById("views").append(...SECTIONS.map(([section, views]) => el("div", {},
 	section === "" ? null : el("p", {}, section),
@@ -187,11 +178,18 @@ follow(path("catalog", "datacenters"), all => {
 	choice.replaceChildren(...all.sort().map(dc => el("option", { value: dc }, dc)));
 	showPlace();
 }, { signal: new AbortController().signal, every: 30000, aside: true });
-watchAlone();
+startHeartbeat();
 
-watchToken(showPlace, () => show(true));
+watchToken(showPlace, () => {
+	closeDialog();
+	said.replaceChildren();
+	document.getElementById("toast").replaceChildren();
+	show(true);
+});
 
-addEventListener("hashchange", () => {
+addEventListener("hashchange", e => {
+	if (!mayCloseDialog())
+		return history.pushState(null, "", e.oldURL);
 	closeDialog();
 	show();
 });

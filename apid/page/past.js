@@ -1,33 +1,28 @@
 /*
  * What happened, since when a check is as it is, and how its last runs went.  Of
- * runs an agent knows its own; where servers remember nothing, the page knows
- * what it saw itself.
+ * runs an agent knows its own.  "Since when" follows the rule of discoctl/lib/since.c.
  */
 import { chosen, follow, here, isHome, known, path } from "./api.js";
-import { el, time } from "./dom.js";
+import { age, el, keyOf, time } from "./dom.js";
+import { isCurrent } from "./freshness.js";
 import { badge, FIRST_RESULT_MS, overdue } from "./status.js";
 
 const RUNS_MS = 5000;
-const HISTORY_MS = 10000;
+const HISTORY_MS = 3000;
 const CHANGES = 5;		/* shown of each check */
 const runs = new Map();		/* CheckID: of this agent */
-const changed = new Map();	/* by id(): the last row of the history */
-const seen = new Map();		/* by id(): { at, exact } of those that fail */
+const changed = new Map();	/* by subjectOf(): the last row of the history */
 
 let starts = [];		/* the oldest row, and those that registered a check that is still critical */
 
-const id = c => chosen() + "/" + c.Node + "/" + c.CheckID;
+/* Identifies what a row of the history is about. */
+export const subjectOf = r => keyOf(chosen(), r.Kind, ...[r.Node, r.ServiceID, r.CheckID, r.Name].map(name => name?.toLowerCase() ?? ""));
 
-/* All that fail now; going: the answer before has been seen, too. */
-export function saw(checks, going) {
-	const now = Date.now(), ids = new Set(checks.map(id));
-
-	for (const k of [...seen.keys()].filter(k => !ids.has(k)))
-		seen.delete(k);
-	for (const k of ids)
-		if (!seen.has(k))
-			seen.set(k, { at: now, exact: going });
-}
+addEventListener("tokenchange", () => {
+	runs.clear();
+	changed.clear();
+	starts = [];
+});
 
 /* fn(): there are new runs.  Who may not see them does without. */
 export async function followRuns(v, fn) {
@@ -51,16 +46,12 @@ setInterval(findOverdue, RUNS_MS);
 
 /* fn(rows): the history, the newest first. */
 export function followHistory(v, fn) {
+	changed.clear();		/* rows from another view may be hours old */
 	follow(path("disco", "history"), all => {
 		changed.clear();
 		for (const r of all)
-			if (r.Kind === "check")
-				changed.set(id(r), r);
-			else if (r.Kind === "maintenance")
-				changed.set(id({ Node: r.Node, CheckID: r.ServiceID ? "_service_maintenance:" + r.ServiceID : "_node_maintenance" }), r);
-			else if (r.Kind === "member")
-				changed.set(id({ Node: r.Node, CheckID: "serfHealth" }), r);
-		starts = all.filter((r, i) => i === 0 || (!r.From && r.To === "critical" && changed.get(id(r)) === r));
+			changed.set(subjectOf(r), r);
+		starts = all.filter((r, i) => i === 0 || (!r.From && r.To === "critical" && changed.get(subjectOf(r)) === r));
 		findOverdue();
 		fn(all.reverse());
 	}, { signal: v.signal, params: { stale: "" }, every: HISTORY_MS, aside: true });
@@ -70,20 +61,27 @@ export function runOf(check) {
 	return isHome() && check.Node === here.node ? runs.get(check.CheckID) || null : null;
 }
 
-/* { at, exact }, or null; exact false: it was so before. */
-export function since(check) {
-	const changes = runOf(check)?.Changes || [];
-	const last = changes.reduce((a, c) => Math.max(a, Date.parse(c.At)), 0);
-
-	const row = changed.get(id(check)), saw = seen.get(id(check)) || null;
-
-	if (last > 0 || saw?.exact)
-		return last > 0 ? { at: last, exact: true } : saw;
-	return row?.To === check.Status || row?.To === "failed" || row?.To === "on" ? { at: Date.parse(row.Time), exact: true } : saw;
+/* Returns the last row that the history has if it has recorded the check's status. */
+function expectedRow({ Node, ServiceID, CheckID, Status }) {
+	if (/^_(node|service)_maintenance/.test(CheckID))
+		return { Kind: "maintenance", Node, ServiceID, To: "on" };
+	if (CheckID === "serfHealth")
+		return { Kind: "member", Node, To: Status === "passing" ? "alive" : "failed" };
+	return { Kind: "check", Node, ServiceID, CheckID, To: Status };
 }
 
-export function showSince(s = null) {
-	return s === null ? "" : el("span", { class: "since" }, s.exact ? null : "before ", time(s.at));
+/* Returns the time since which the check has had its status, or 0 if that is unknown. */
+export function since(check) {
+	const want = expectedRow(check), row = changed.get(subjectOf(want));
+	/* A restore changes a state without a row. */
+	const recorded = row?.To === want.To ? Date.parse(row.Time) : 0;
+
+	/* The history stands still during an outage. */
+	return isCurrent() ? recorded : Math.max(recorded, ...(runOf(check)?.Changes ?? []).map(c => Date.parse(c.At)));
+}
+
+export function showSince(at) {
+	return at ? el("span", { class: "since" }, time(at), el("span", { class: "dim" }, " (", age(at), ")")) : el("span", { class: "dim" }, "unknown");
 }
 
 /* "1.234567ms": "1.2ms" */

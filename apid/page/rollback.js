@@ -104,6 +104,7 @@ export function folderRollback(v, prefix) {
 		} catch (error) {
 			keys.element.hidden = true;
 			put(place, failure(error));
+			addEventListener("recovered", load, { signal: v.signal, once: true });
 		}
 	}
 

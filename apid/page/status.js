@@ -3,7 +3,7 @@
  * API calls maintenance and a check that has not run "critical", like a failure.
  */
 import { follow, path } from "./api.js";
-import { el, state } from "./dom.js";
+import { el, keyOf, state } from "./dom.js";
 import { ownerOf } from "./sidecars.js";
 
 const POLL_MS = 3000;
@@ -85,7 +85,7 @@ function group(items, key) {
 }
 
 /** @param {Check[]} checks @returns {Check[][]} */
-const byInstance = checks => [...group(checks, c => c.Node.toLowerCase() + "/" + c.ServiceID).values()];
+const byInstance = checks => [...group(checks, c => keyOf(c.Node.toLowerCase(), c.ServiceID)).values()];
 
 /** @param {Check[]} all @returns {Index} */
 export function indexChecks(all) {

@@ -2,21 +2,24 @@
  * A strip for each service, instance and node: its health over the last day.  All
  * of a view are made from one answer, the history.
  */
-import { here, known } from "./api.js";
-import { briefWords, reach, spans, words } from "./day.js";
+import { follow, here, known, path } from "./api.js";
+import { briefWords, leaderless, reach, spans, withGap, words } from "./day.js";
 import { svg } from "./dom.js";
+import { staleSince } from "./freshness.js";
 import { followHistory } from "./past.js";
 
 const DAY_MS = 86400000;
 const STEP_MS = 300000;		/* a strip goes on by so much at once */
+const NODES_MS = 10000;
 const STEPS = DAY_MS / STEP_MS;
 const STEPS_MIN = 6;		/* of a failure, to be seen */
 /* The bottom and the height of each bar.  Planned work hangs from the top. */
 const BARS = { unknown: [4, 1], passing: [4, 2], maintenance: [1.5, 1.5], waiting: [.6, .6], warning: [4, 3], critical: [4, 4] };
 const KINDS = ["check", "member", "node", "service", "maintenance"];
 
-/* { of: rows by what they belong to, days: what was made of them, since }; null: not known yet. */
+/* { rows, of: rows by what they belong to, days: what was made of them, since, gaps }; null: not known yet. */
 let past = null;
+let created = new Map();	/* the CreateIndex of each node that has no agent */
 
 const ofService = name => "service\n" + name;
 const ofInstance = (node, id) => node + "\n" + (id || "") + "\n";
@@ -31,7 +34,7 @@ function sort(rows) {
 				of.get(k).push(r);
 			else
 				of.set(k, [r]);
-	return { of, days: new Map(), since: reach(rows.filter(r => !r.Name), here.judged) };
+	return { rows, of, days: new Map(), gaps: leaderless(rows), since: reach(rows.filter(r => !r.Name), here.judged) };
 }
 
 /* fn(): strips are to be drawn anew. */
@@ -43,21 +46,30 @@ export async function followDays(v, fn) {
 	const clock = setInterval(fn, STEP_MS);
 
 	v.signal.addEventListener("abort", () => clearInterval(clock));
+	addEventListener("freshness", fn, { signal: v.signal });
 	followHistory(v, rows => {
 		past = sort(rows.reverse());
 		fn();
 	});
 }
 
+/* The same for nodes.  The history has no row for the registration of one without an agent. */
+export function followNodeDays(v, fn) {
+	created = new Map();
+	followDays(v, fn);
+	follow(path("catalog", "nodes"), all => {
+		created = new Map(all.map(n => [n.Node, n.CreateIndex]));
+		fn();
+	}, { signal: v.signal, params: { stale: "", filter: 'ID == "" or "external-node" in Meta' }, every: NODES_MS, aside: true });
+}
+
 /*
  * Spans, made once for each history: a state that is newer would seem to have
  * changed without a row, and so waits for the next one.
  */
-function day(keys, own, status, count) {
+function recordedDay(keys, own, status, count) {
 	const now = Math.ceil(Date.now() / STEP_MS) * STEP_MS;
 
-	if (past === null)
-		return null;
 	const old = past.days.get(keys[0]), end = old?.at(-1);
 	if (old !== undefined && !(end.state === "waiting" && status === "critical") && now - end.to <= (end.state === status ? 0 : STEP_MS))
 		return old;
@@ -68,8 +80,18 @@ function day(keys, own, status, count) {
 	return made;
 }
 
+/* Nothing passes before its Raft index `start`, without a leader, or while the view is not current. */
+function day(keys, own, status, count, start = 0) {
+	if (past === null)
+		return null;
+	const began = start === 0 ? 0 : Date.parse(past.rows.find(r => r.Index >= start)?.Time) || Infinity;
+
+	return [{ from: 0, to: began, why: "" }, ...past.gaps, { from: staleSince() || Infinity, to: Infinity, why: "" }]
+		.reduce(withGap, recordedDay(keys, own, status, count));
+}
+
 /* status: the present one.  Of the nodes of a service their own checks count. */
-export const dayOfNode = (name, status) => day([ofInstance(name)], "member", status, 1);
+export const dayOfNode = (name, status) => day([ofInstance(name)], "member", status, 1, created.get(name));
 export const dayOfInstance = (node, id, status) => day([ofInstance(node, id), ofInstance(node)], "service", status, 1);
 export const dayOfService = (name, nodes, status, count) =>
 	day([ofService(name), ...Array.from(new Set(nodes), n => ofInstance(n))], "service", status, count);

@@ -1,13 +1,19 @@
 /*
  * The user's ACL token.  The page prompts for it when a request is denied.  Only
  * api.js holds it, unless the user chooses to keep it in the tab's sessionStorage.
+ *
+ * When the token changes or ends, the next user must find nothing of the last one.  The
+ * view and its dialogs are removed, and a "tokenchange" event tells every module that
+ * keeps data beyond a view to discard it.
  */
-import { get, hasToken, here, known, meet, path, useToken, watchRefusals } from "./api.js";
+import { currentToken, follow, get, hasToken, here, known, meet, path, useToken, watchRefusals } from "./api.js";
 import { el } from "./dom.js";
 import { notice } from "./widgets.js";
 
 /* One proxy can offer several clusters, which must not get each other's token. */
 const STORAGE_KEY = "disco-token:" + new URL(".", location.href).pathname;
+
+const VALID_MS = 3000;		/* between two checks that the token still exists */
 
 const keep = document.getElementById("keep");
 const button = document.getElementById("token");
@@ -19,7 +25,8 @@ let kept = false;		/* sessionStorage has the token */
 let declined = false;		/* do not ask again by ourselves */
 let asking = false;		/* the dialog has no outcome yet */
 let waiting = null;		/* continues the action that needs a token */
-let turn = 0;			/* counts changes of the token: late answers are not its own */
+let session = new AbortController();	/* aborted when the token changes: late answers are not its own */
+let identified = false;		/* the agent has responded to identify() */
 
 /* null removes the stored token. */
 function store(token) {
@@ -44,35 +51,35 @@ export function restoreToken() {
 	keep.checked = kept = hasToken();
 }
 
-async function answerOf(where) {
-	try {
-		return { data: await get(where) };
-	} catch (e) {
-		return { refused: e.status === 403 };
-	}
-}
+/* The button shows a name that is not secret.  Calls onEnd(text) when the token is deleted or expires. */
+function watchValidity(signal, onEnd) {
+	let valid = false;
 
-/* What the button says: a name that is not secret. */
-async function nameOfToken() {
-	if (!hasToken())
-		return "No token";
-	const { data } = await answerOf(path("acl", "token", "self"));
-
-	return "Token: " + (data ? data.Description || data.AccessorID.slice(0, 8) : "unknown");
+	button.textContent = hasToken() ? "Token: unknown" : "No token";
+	if (hasToken())
+		follow(path("acl", "token", "self"), self => {
+			valid = true;
+			button.textContent = "Token: " + (self?.Description || self?.AccessorID.slice(0, 8) || "unknown");
+		}, { signal, params: { dc: "" }, every: VALID_MS, aside: true, failed(error) {
+			if (error.status !== 403 || !valid)
+				return;
+			valid = false;
+			button.textContent = "Token: unknown";
+			onEnd("Your token has expired or was deleted.");
+		} });
 }
 
 /* Calls onSelf() after it has updated `here`. */
 async function identify(onSelf) {
-	const mine = ++turn;
-	const self = await answerOf(path("agent", "self"));
+	const { signal } = session;
+	const self = await get(path("agent", "self"), { signal }).then(data => ({ data }), e => ({ refused: e.status === 403 }));
 	/* The button must stay while there is a token to clear, even if the request failed. */
 	const on = self.refused || hasToken() || self.data?.Stats?.consul?.acl === "enabled";
-	const name = on ? await nameOfToken() : "";
 
-	if (mine !== turn)
+	if (signal.aborted)
 		return;
+	identified = self.refused !== false;
 	button.hidden = !on;
-	button.textContent = name;
 	meet(self.data, on);
 	onSelf();
 }
@@ -81,6 +88,8 @@ export function askForToken(text) {
 	asking = true;
 	why.textContent = text;
 	document.getElementById("forget").hidden = !hasToken();
+	document.getElementById("discards").hidden = waiting !== null;
+	secret.placeholder = hasToken() ? "Leave empty to go on with the current token" : "";
 	if (!login.open)
 		login.showModal();
 }
@@ -117,15 +126,32 @@ function note(text) {
 
 /* restart(): all views are asked anew, with nothing left of what they showed. */
 export function watchToken(onSelf, restart) {
+	function discard() {
+		dispatchEvent(new Event("tokenchange"));
+		restart();
+	}
+	function begin() {
+		session.abort();
+		session = new AbortController();
+		watchValidity(session.signal, text => {
+			store(null);
+			discard();
+			askForToken(text);
+		});
+		identify(onSelf);
+	}
 	function use(token) {
-		const forAction = waiting !== null;
+		/* A user without a token who enters one for an action stays the same user. */
+		const forAction = waiting !== null, same = token === currentToken();
 
 		useToken(token);
 		store(keep.checked ? token : null);
 		closeLogin(true);
+		if (same)
+			return;
+		begin();
 		if (!forAction)
-			restart();
-		identify(onSelf);
+			discard();
 	}
 
 	watchRefusals((text, shown) => {
@@ -143,7 +169,7 @@ export function watchToken(onSelf, restart) {
 	button.addEventListener("click", () => askForToken(""));
 	login.querySelector("form").addEventListener("submit", e => {
 		e.preventDefault();
-		use(secret.value.trim() || null);
+		use(secret.value.trim() || currentToken());
 	});
 	document.getElementById("forget").addEventListener("click", () => use(null));
 	document.getElementById("cancel").addEventListener("click", () => closeLogin(false));
@@ -153,5 +179,6 @@ export function watchToken(onSelf, restart) {
 		if (asking && !login.open)
 			closeLogin(false);
 	});
-	identify(onSelf);
+	addEventListener("recovered", () => identified || identify(onSelf));
+	begin();
 }

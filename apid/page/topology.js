@@ -1,7 +1,7 @@
 /*
  * The drawing of a service's callers and upstreams in the mesh.
  */
-import { get, hasToken, here, isHome, known, path, pause, SHARE } from "./api.js";
+import { get, hasToken, here, isHome, known, pacer, path, rest } from "./api.js";
 import { compare, count, el, hash, put, state } from "./dom.js";
 import { isHealthy, readMesh } from "./mesh.js";
 import { shellOperand } from "./shell.js";
@@ -9,7 +9,6 @@ import { statusOf } from "./status.js";
 import { button, code, notice } from "./widgets.js";
 
 const POLL_MS = 5000;
-const POLL_MAX_MS = 30000;
 const SHOWN = 5;		/* connections on each side, until the user wants all */
 
 /**
@@ -120,7 +119,7 @@ function footnote(name) {
  * @param {(proxies: Instance[]) => void} onProxies
  */
 export async function showTopology(v, name, section, onProxies) {
-	const expanded = new Set();
+	const expanded = new Set(), pace = pacer();
 	/** @type {Instance[]} */
 	let proxies = [];
 	let last = "";
@@ -171,6 +170,6 @@ export async function showTopology(v, name, section, onProxies) {
 		const started = performance.now();
 
 		await update().catch(error => show(error.message, () => notice("warn", "Could not load the connections: " + error.message)));
-		await pause(Math.min(Math.max(POLL_MS, (performance.now() - started) * SHARE), POLL_MAX_MS), v.signal);
+		await rest(Math.max(POLL_MS, pace(performance.now() - started)), v.signal);
 	}
 }

@@ -3,7 +3,8 @@
  */
 import { instanceActions, nodeActions } from "./actions.js";
 import { follow, getPage, here, isHome, path } from "./api.js";
-import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
+import { compare, count, el, hash, keyOf, put, state, table, tags } from "./dom.js";
+import { isCurrent } from "./freshness.js";
 import { commonLabels, labelList, labelsOf, ownLabels, showCommon } from "./metadata.js";
 import { CHECKS, checkKey, checkOutput } from "./now.js";
 import { pagedList } from "./paging.js";
@@ -12,9 +13,9 @@ import { instanceKey, showResorts } from "./resorts.js";
 import { isSidecarOf, SUFFIX, withoutSidecars } from "./sidecars.js";
 import { badge, checkStatus, indexChecks, LABELS, nodeBadges, nodeHealth, repeatIfOverdue, serviceBadges, serviceHealth, sidecarsOwn,
 	STATUSES, statusOf, UNUSABLE } from "./status.js";
-import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
+import { dayOfInstance, dayOfNode, dayOfService, followDays, followNodeDays, strip, stripAndWords } from "./strip.js";
 import { showTopology } from "./topology.js";
-import { emptyState, facts, filteredList, heading, loading, notice } from "./widgets.js";
+import { emptyState, facts, filteredList, heading, loading, notice, unknownState } from "./widgets.js";
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
@@ -57,6 +58,8 @@ export function services(v) {
 		return all.map(s => {
 			const health = serviceHealth(index, s);
 
+			if (!isCurrent() && health.status === "passing")
+				return { ...s, health };
 			if ((before.get(s.Name) ?? health.status) !== health.status)
 				v.say(s.Name + ": " + LABELS[health.status]);
 			before.set(s.Name, health.status);
@@ -83,7 +86,7 @@ function checkList(checks, withOwner = false) {
 		const run = runOf(c);
 		const runner = /\(checked by [^()]+\)$/.exec(c.Output || "");
 
-		return el("details", { open: c.Status !== "passing" },
+		return el("details", { open: c.Status !== "passing", "data-key": keyOf(c.Node, c.CheckID) },
 			el("summary", { onclick: e => { e.currentTarget.parentElement.dataset.touched = "1"; } },
 				badge(checkStatus(c)), " " + c.Name, withOwner && c.ServiceID ? " of " + c.ServiceID : null,
 				runner && el("span", { class: "dim" }, " " + runner[0])),
@@ -179,7 +182,7 @@ export function nodes(v) {
 	if (v.rest.length > 0)
 		return node(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Nodes" }));
-	followDays(v, pagedList(v, {
+	followNodeDays(v, pagedList(v, {
 		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, n.health.status),
 		health: n => n.health, instances: n => n.Services.length,
 		none: "No nodes are registered.",
@@ -199,7 +202,8 @@ function node(v, name) {
 	const top = heading({ title: name, parents: [["Nodes", "#/nodes"]] });
 	const healthOf = n => nodeHealth(indexChecks(n.Checks), n.Node);
 	const drawDay = () => put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, healthOf(last).status)));
-	let last = null;
+	const none = text => el("p", { class: "dim" }, isCurrent() ? text : "Unknown.");
+	let last = null, loaded = false;
 
 	v.main.append(top, at);
 	/* Its own agent alone knows more of the checks than their state. */
@@ -218,14 +222,16 @@ function node(v, name) {
 		const checksOf = s => n.Checks.filter(c => c.ServiceID === "" || c.ServiceID === s.ID);
 
 		last = n;
+		loaded = true;
 		drawDay();
 		drawChecks();
 		put(top.querySelector(".buttons"), n === null ? [] : nodeActions(n.Node, n.Checks));
-		put(at, n === null ? emptyState("Node not found", "No node with this name is registered, or you do not have permission to read it.") : [
+		put(at, n === null && !isCurrent() ? unknownState() :
+			n === null ? emptyState("Node not found", "No node with this name is registered, or you do not have permission to read it.") : [
 			facts([["Health", nodeBadges(healthOf(n))], ["Address", el("span", { class: "mono" }, n.Address)],
 				["Metadata", tags(meta.map(m => m.join("=")))]]),
 			day, el("h2", {}, "Services"),
-			n.Services.length === 0 ? el("p", { class: "dim" }, "This node has no services.") : table(count(own.length, "service"), [
+			n.Services.length === 0 ? none("This node has no services.") : table(count(own.length, "service"), [
 				{ name: "Service", cell: s => el("a", { href: hash("services", s.Service) }, s.Service) },
 				{ name: "ID", cell: s => [s.ID, proxies.filter(p => isSidecarOf(p, s)).map(p => el("p", { class: "dim" },
 					el("a", { href: hash("services", p.Service) }, "Sidecar"), " on port " + p.Port))] },
@@ -235,11 +241,12 @@ function node(v, name) {
 				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
 				{ name: "", cell: s => el("div", { class: "stack" }, instanceActions(n.Node, s, n.Checks)) },
 			], own),
-			el("h2", {}, "Checks"), n.Checks.length === 0 ? el("p", { class: "dim" }, "This node has no health checks.") : checks]);
+			el("h2", {}, "Checks"), n.Checks.length === 0 ? none("This node has no health checks.") : checks]);
 	}
 	followRuns(v, drawChecks);
-	followDays(v, drawDay);
-	onIdentified(v, () => last !== null && draw(last));
+	followNodeDays(v, drawDay);
+	onIdentified(v, () => loaded && draw(last));
+	addEventListener("freshness", () => loaded && draw(last), { signal: v.signal });
 	return follow(path("internal", "ui", "node", name), repeatIfOverdue(v.signal, draw), v);
 }
 
@@ -311,6 +318,7 @@ export function members(v) {
 
 export function servers(v) {
 	const raft = el("div", {}, loading()), health = el("div", {}, loading()), daemons = el("div", {}, loading());
+	let report = null;
 
 	v.main.append(heading({ title: "Servers" }), el("h2", {}, "Raft"), raft, el("h2", {}, "Autopilot"), health,
 		el("h2", {}, "This agent's processes"), daemons);
@@ -322,15 +330,21 @@ export function servers(v) {
 			{ name: "Address", cell: s => el("span", { class: "mono" }, s.Address) },
 			{ name: "ID", wide: true, cell: s => el("span", { class: "mono" }, s.ID) },
 		], c.Servers)), { ...v, every: SLOW_POLL_MS });
-	follow(path("operator", "autopilot", "health"), h => put(health, table(
-		(h.Healthy ? "All servers are healthy. " : "Some servers are unhealthy. ") +
-		"The cluster can tolerate " + count(h.FailureTolerance, "server failure") + ".", [
+	function drawHealth() {
+		if (report === null)
+			return;
+		put(health, table(!isCurrent() ? "The health of the servers is unknown. This is their last report." :
+			(report.Healthy ? "All servers are healthy. " : "Some servers are unhealthy. ") +
+			"The cluster can tolerate " + count(report.FailureTolerance, "server failure") + ".", [
 			{ name: "Server", cell: s => s.Name },
-			{ name: "Health", cell: s => state(s.Healthy ? "healthy" : "unhealthy") },
+			{ name: "Health", cell: s => state(!s.Healthy ? "unhealthy" : isCurrent() ? "healthy" : "unknown") },
 			{ name: "Last contact", cell: s => s.LastContact },
 			{ name: "Term", n: true, cell: s => s.LastTerm },
 			{ name: "Last index", n: true, cell: s => s.LastIndex },
-		], h.Servers)), { ...v, every: SLOW_POLL_MS, accept: [429] });
+		], report.Servers));
+	}
+	addEventListener("freshness", drawHealth, { signal: v.signal });
+	follow(path("operator", "autopilot", "health"), h => { report = h; drawHealth(); }, { ...v, every: SLOW_POLL_MS, accept: [429] });
 	follow(path("disco", "status"), s => put(daemons, table(count(s.Daemons.length, "process", "processes"), [
 		{ name: "Process", cell: d => d.Name },
 		{ name: "State", cell: d => state(d.State) },

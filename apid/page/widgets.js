@@ -2,8 +2,9 @@
  * The parts that views are built from: headings, buttons, notices, form fields
  * and lists with a filter.
  */
-import { hasToken } from "./api.js";
+import { get, hasToken, path } from "./api.js";
 import { count, el, put } from "./dom.js";
+import { isCurrent } from "./freshness.js";
 import { list } from "./list.js";
 import { LABELS, STATUSES } from "./status.js";
 
@@ -73,16 +74,33 @@ export function emptyState(title, ...text) {
 }
 
 /**
+ * Takes the place of a statement that something does not exist, while the view is not current.
+ * @returns {HTMLElement}
+ */
+export const unknownState = () => emptyState("Unknown", "Nothing is known about this until the agent and the servers respond.");
+
+/** @param {string} plural @returns {boolean} */
+const needsNodes = plural => ["services", "instances"].includes(plural);
+
+/**
  * Explains a list from which ACLs may have hidden entries.
  * @param {string} plural @returns {string}
  */
-const whyPartial = plural => hasToken() ? "Your token does not have permission to read all " + plural + "." :
-	"You have not entered a token.";
+const whyPartial = plural => !hasToken() ? "You have not entered a token." : needsNodes(plural) ?
+	"Your token shows an instance only if it has both service:read and node:read for it." :
+	"Your token does not have permission to read all " + plural + ".";
 
 /** @param {string} plural @returns {HTMLElement} */
 function noneVisible(plural) {
-	const state = emptyState("No " + plural + " are visible", "There may be " + plural + " that you cannot see. ", whyPartial(plural));
+	const why = el("span", {}, whyPartial(plural));
+	const state = emptyState("No " + plural + " are visible", "There may be " + plural + " that you cannot see. ", why);
 
+	/* The names of services need no permission for a node. */
+	if (plural === "services" && hasToken())
+		get(path("catalog", "services"), { params: { stale: "" } }).then(names => {
+			if (Object.keys(names).length > 0)
+				why.textContent = "Your token can read services, but lacks node:read for the nodes that they run on.";
+		}, () => {});
 	state.append(button(hasToken() ? "Use another token" : "Enter a token", () => document.getElementById("token")?.click()));
 	return state;
 }
@@ -235,12 +253,12 @@ export function filteredList(v, o) {
 		const c = choice(), some = arrange(all, c, o);
 		const size = totals?.rows ?? all.length, matches = c.health ? some.length : totals?.matches ?? some.length;
 
-		put(placeholder, some.length > 0 ? [] : size > 0 ? noMatches(c) :
+		put(placeholder, some.length > 0 ? [] : !isCurrent() ? unknownState() : size > 0 ? noMatches(c) :
 			partial ? noneVisible(plural) : emptyState("No " + plural, o.none));
 		rows.element.hidden = some.length === 0;
 		rows.set((c.search || c.health ? matches + " of " : "") + count(size, o.noun, plural) +
 			(matches > some.length ? ". The first " + some.length + " are shown" : "") +
-			(partial && hasToken() ? ". " + whyPartial(plural) : ""), some);
+			(partial && hasToken() && isCurrent() ? ". " + whyPartial(plural) : ""), some);
 	}
 
 	for (const control of [filter, health, sort])
@@ -252,6 +270,7 @@ export function filteredList(v, o) {
 			rows.element.hidden = true;
 			put(placeholder, loading());
 		});
+	addEventListener("freshness", draw, { signal: v.signal });
 	rows.element.hidden = true;
 	v.main.append(el("div", { class: "toolbar", role: "search" },
 		el("label", { for: "filter", class: "unseen" }, "Search " + plural), filter, o.tools,

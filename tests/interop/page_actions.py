@@ -97,8 +97,7 @@ def with_narrow_token():
     press("Cancel")
     use_token(MANAGER, "Master Token")
     open_key("other")
-    told.told(editor() == "mine", "an unsaved text outlasts other views and a new token", editor())
-    press("Discard changes")
+    told.told(editor() == "theirs", "a new token discards unsaved text", editor())
 
 
 def create_and_delete():
