@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: debian:12
+      image: gcc:16
       # The tests create network namespaces, and wait until orphans are reaped.
       options: --privileged --init
     steps:
@@ -21,4 +21,7 @@ jobs:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: chown -R root:root . && .ci/run

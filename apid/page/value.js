@@ -11,7 +11,7 @@
  * @property {"text" | "crlf" | "base64"} format crlf is text whose lines all end in CR LF.
  */
 
-/** @param {string} base64 @returns {Uint8Array} */
+/** @param {string} base64 @returns {Uint8Array<ArrayBuffer>} */
 export const bytesOf = base64 => Uint8Array.from(atob(base64), c => c.charCodeAt(0));
 
 /** @param {Uint8Array} bytes @returns {string | null} null if they are not text. */
@@ -36,7 +36,7 @@ export function decodeValue(base64) {
 	return { text: (base64 ?? "").replace(/.{76}(?=.)/g, "$&\n"), format: "base64" };
 }
 
-/** @param {Editable} value @returns {Uint8Array} */
+/** @param {Editable} value @returns {Uint8Array<ArrayBuffer>} */
 export function encodeValue({ text, format }) {
 	if (format !== "base64")
 		return new TextEncoder().encode(format === "crlf" ? text.replace(/\n/g, "\r\n") : text);
