@@ -262,7 +262,10 @@ is_synced(const struct maint_request *q)
 	return c == NULL || (c->in_sync && c->untold.why == NULL);
 }
 
-/* After a failure, the next full sync finds the request again. */
+/*
+ * A repair corrects the alias checks that anti-entropy has left alone.  After a
+ * failure, the next full sync finds the request again.
+ */
 static void
 on_removed(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -272,9 +275,13 @@ on_removed(enum call_status status, const char *error, const uint8_t *body,
 	(void)body;
 	(void)len;
 	q->removal = NULL;
-	if (status != CALL_OK)
+	if (status != CALL_OK) {
 		log_warnx("cannot confirm %s: %s; will retry", q->row.check_id,
 		    str_or(error, "no response"));
+		return;
+	}
+	sync_repair(q->catalogd->sync);
+	catalogd_wake(q->catalogd);
 }
 
 /* The index protects a newer request that has replaced this one. */

@@ -245,7 +245,7 @@ add_default_checks(const struct agent *a, struct service_def *sidecar,
 	check->tcp = address;
 	check->interval = LISTENING_INTERVAL_NS;
 	check = VEC_ADD(&sidecar->checks);
-	xasprintf(&check->name, "Connect Sidecar Aliasing %s", service_id);
+	xasprintf(&check->name, SIDECAR_ALIAS_NAME "%s", service_id);
 	check->alias_service = xstrdup(service_id);
 }
 

@@ -12,6 +12,8 @@
 #define SIDECAR_FAULT_MAX	512
 /* A sidecar's ID and default name are those of its service with this suffix. */
 #define SIDECAR_SUFFIX		"-sidecar-proxy"
+/* The name of a sidecar's default alias check.  Its service's ID follows. */
+#define SIDECAR_ALIAS_NAME	"Connect Sidecar Aliasing "
 
 /* Returns the ID of a service's sidecar, which the caller frees. */
 char *sidecar_id(const char *service_id);

@@ -29,7 +29,8 @@ SCHEMA_DECLARE(maintenance_call, MAINTENANCE_CALL)
 /*
  * The JSON in the Notes of a request's check.  If the node was down, For counts
  * from Time.  Otherwise it begins when the agent takes the request, so that a
- * wrong clock cannot shorten it.
+ * wrong clock cannot shorten it.  VersionUnknown means that the agent may be
+ * too old for requests.
  */
 #define MAINTENANCE_NOTES(F, T)						\
 	F(T, BOOL, , enable, "Enable", 0, NULL)				\
@@ -37,6 +38,7 @@ SCHEMA_DECLARE(maintenance_call, MAINTENANCE_CALL)
 	F(T, INT, , lasts_ns, "For", 0, NULL)				\
 	F(T, TIME, , time, "Time", 0, NULL)				\
 	F(T, BOOL, , down, "Down", 0, NULL)				\
+	F(T, BOOL, , version_unknown, "VersionUnknown", 0, NULL)	\
 	F(T, STR, , by, "By", 0, NULL)
 SCHEMA_DECLARE(maintenance_notes, MAINTENANCE_NOTES)
 

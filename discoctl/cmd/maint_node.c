@@ -21,7 +21,8 @@
 enum outcome {
 	OUTCOME_CONFIRMED,
 	OUTCOME_DOWN,		/* The request is pending. */
-	OUTCOME_SILENT,		/* So is this one. */
+	OUTCOME_FORGOTTEN,	/* So is this one, but the agent may be old. */
+	OUTCOME_SILENT,		/* It is pending, although the node is up. */
 	OUTCOME_UNKNOWN,	/* The node's checks cannot be read. */
 	OUTCOME_OVERRULED
 };
@@ -49,6 +50,25 @@ find_check(const struct answer *checks, const char *id)
 	while (j != NULL && strcasecmp(text_of(j, "CheckID"), id) != 0)
 		j = j->next;
 	return j;
+}
+
+/* Returns false if there is no valid request.  The caller clears the notes. */
+static bool
+read_request(const struct answer *checks, const char *service_id,
+    struct maintenance_notes *notes)
+{
+	char		*id = maintenance_request_id(service_id), err[128];
+	const char	*text = text_of(find_check(checks, id), "Notes");
+	struct json	*tree;
+	bool		 valid;
+
+	tree = json_parse(text, strlen(text), err, sizeof(err));
+	*notes = (struct maintenance_notes){ 0 };
+	valid = tree != NULL && schema_json_decode(&maintenance_notes_schema,
+	    tree, 0, notes, err, sizeof(err), NULL) == 0;
+	json_free(tree);
+	free(id);
+	return valid;
 }
 
 static void
@@ -123,18 +143,19 @@ outcome_of(const struct answer *checks, const struct maint_change *m,
     bool visible)
 {
 	const struct json	*health = find_check(checks, SERF_HEALTH);
-	char			*request_id, *check_id;
-	bool			 pending, enabled;
+	char			*check_id = maintenance_check_id(m->service_id);
+	struct maintenance_notes notes;
+	bool			 pending, forgotten, enabled;
 
-	request_id = maintenance_request_id(m->service_id);
-	check_id = maintenance_check_id(m->service_id);
-	pending = find_check(checks, request_id) != NULL;
+	pending = read_request(checks, m->service_id, &notes);
+	forgotten = notes.version_unknown;
 	enabled = find_check(checks, check_id) != NULL;
-	free(request_id);
+	schema_clear(&maintenance_notes_schema, &notes);
 	free(check_id);
+	if (pending && !str_equal(text_of(health, "Status"), HEALTH_CRITICAL))
+		return OUTCOME_SILENT;
 	if (pending)
-		return str_equal(text_of(health, "Status"), HEALTH_CRITICAL) ?
-		    OUTCOME_DOWN : OUTCOME_SILENT;
+		return forgotten ? OUTCOME_FORGOTTEN : OUTCOME_DOWN;
 	return health == NULL || (visible && enabled != m->enable) ?
 	    OUTCOME_OVERRULED : OUTCOME_CONFIRMED;
 }
@@ -249,7 +270,7 @@ maint_node_set(struct ctl *c, const struct maint_change *m)
 {
 	struct strs	names = { 0 };
 	enum outcome	outcome;
-	bool		visible;
+	bool		visible, pending;
 	int		status = 1;
 
 	list_services(c, m, &names);
@@ -257,11 +278,17 @@ maint_node_set(struct ctl *c, const struct maint_change *m)
 	if (send_request(c, m) == -1)
 		goto done;
 	outcome = await_agent(c, m, visible);
-	if (outcome != OUTCOME_CONFIRMED && outcome != OUTCOME_DOWN) {
+	pending = outcome == OUTCOME_DOWN || outcome == OUTCOME_FORGOTTEN;
+	if (outcome != OUTCOME_CONFIRMED && !pending) {
 		print_failure(m, outcome);
 		goto done;
 	}
-	print_result(c, m, outcome == OUTCOME_DOWN, &names);
+	print_result(c, m, pending, &names);
+	fflush(stdout);
+	if (outcome == OUTCOME_FORGOTTEN)
+		fprintf(stderr, "Warning: the servers no longer know the "
+		    "version of the agent on %s. Consul, or disco before 1.2, "
+		    "would discard the request.\n", m->node);
 	if (*m->service_id == '\0' || !visible)
 		permission_warn(c, SCOPE_SERVERS, "service", "");
 	status = 0;
@@ -276,18 +303,12 @@ done:
 static const char *
 pending_change(const struct answer *checks, const char *service_id)
 {
-	char			*id = maintenance_request_id(service_id);
-	const char		*notes, *change = "";
-	const struct json	*enable;
-	struct json		*tree;
-	char			 err[128];
+	struct maintenance_notes notes;
+	const char		*change = "";
 
-	notes = text_of(find_check(checks, id), "Notes");
-	tree = json_parse(notes, strlen(notes), err, sizeof(err));
-	if (tree != NULL && (enable = json_get(tree, "Enable")) != NULL)
-		change = enable->truth ? "enable" : "disable";
-	json_free(tree);
-	free(id);
+	if (read_request(checks, service_id, &notes))
+		change = notes.enable ? "enable" : "disable";
+	schema_clear(&maintenance_notes_schema, &notes);
 	return change;
 }
 

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/maintenance.h"
+#include "common/model/sidecar_def.h"
 #include "common/types/limits.h"
 #include "common/types/maintenance.h"
 #include "common/types/names.h"
@@ -21,6 +22,13 @@
 #define LEVEL_MAINTENANCE 14	/* The servers and the agent need 1.2. */
 #define BUILD_MARK	":disco"	/* The version follows in the tag. */
 #define REASON_MAX	1024
+#define ALIASES_MAX	16	/* A service must not inflate the entry. */
+
+struct alias_search {
+	const struct store	*store;
+	const char		*service_id;
+	struct health_check_vec	*found;
+};
 
 static bool
 judge_maintenance(struct server *srv, const struct acl *acl, const void *req,
@@ -31,24 +39,42 @@ judge_maintenance(struct server *srv, const struct acl *acl, const void *req,
 	return may_write_node(srv->store, acl, str_or(q->node, ""), r);
 }
 
-/* Sets the reply's error unless the node has an agent that takes requests. */
+/* Returns "" if gossip does not list the node. */
+static const char *
+build_of(const struct server *srv, const char *node)
+{
+	const struct member_row	*row = member_find(srv, node);
+
+	return row == NULL ? "" : membership_tag(&row->m, "build");
+}
+
+/* The node must have an agent. */
+static bool
+is_down(const struct server *srv, const char *node)
+{
+	return str_equal(store_check(srv->store, node, SERF_HEALTH)->status,
+	    HEALTH_CRITICAL);
+}
+
+/* Sets the reply's error if the node has no agent that may take requests. */
 static void
 check_agent(const struct server *srv, const char *node, struct reply *r)
 {
-	const struct member_row	*row = member_find(srv, node);
-	const char		*version;
+	const char	*build = build_of(srv, node), *version;
 
 	if (store_check(srv->store, node, SERF_HEALTH) == NULL) {
 		reply_error(r, "node \"%s\" has no agent that could apply a "
 		    "maintenance", node);
 		return;
 	}
-	if (row == NULL || *membership_tag(&row->m, "build") == '\0') {
-		reply_error(r, "the version of the agent on \"%s\" is unknown, "
-		    "because gossip does not list it", node);
+	/* A server that restarts forgets the members that are down. */
+	if (*build == '\0') {
+		if (!is_down(srv, node))
+			reply_error(r, "the version of the agent on \"%s\" is "
+			    "unknown, because gossip does not list it", node);
 		return;
 	}
-	version = strstr(membership_tag(&row->m, "build"), BUILD_MARK);
+	version = strstr(build, BUILD_MARK);
 	version = version == NULL ? "" : version + strlen(BUILD_MARK);
 	if (*version == '\0' || version_to_level(version) < LEVEL_MAINTENANCE)
 		reply_error(r, "node \"%s\" runs %s%.32s, which takes no "
@@ -87,8 +113,8 @@ notes_of(const struct server *srv, const struct maintenance_call *q,
 		.enable = q->change.enable, .reason = q->change.reason,
 		.lasts_ns = q->change.lasts,
 		.time = gotime_of(server_clock(srv).latest),
-		.down = str_equal(store_check(srv->store, q->node,
-		    SERF_HEALTH)->status, HEALTH_CRITICAL),
+		.down = is_down(srv, q->node),
+		.version_unknown = *build_of(srv, q->node) == '\0',
 		.by = history_author(srv, acl, NULL)
 	};
 	const char		*json;
@@ -105,7 +131,38 @@ notes_of(const struct server *srv, const struct maintenance_call *q,
 	return text;
 }
 
-/* The maintenance check keeps traffic away until the agent has its own. */
+/* The check of a configuration file has no type. */
+static bool
+is_alias(const struct health_check *c)
+{
+	return str_equal(c->type, "alias") || strncmp(str_or(c->name, ""),
+	    SIDECAR_ALIAS_NAME, strlen(SIDECAR_ALIAS_NAME)) == 0;
+}
+
+/* The mesh sees only a sidecar's checks, so its alias must fail too. */
+static bool
+fail_alias(const struct node *n, const struct health_check *check, void *arg)
+{
+	struct alias_search		*search = arg;
+	const struct node_service	*proxy;
+	struct health_check		*c;
+
+	if (!is_alias(check) || str_empty(check->service_id) ||
+	    str_equal(check->status, HEALTH_CRITICAL))
+		return true;
+	proxy = store_service(search->store, n->node, check->service_id);
+	if (proxy == NULL || !str_equal(proxy->proxy.destination_service_id,
+	    search->service_id))
+		return true;
+	c = VEC_ADD(search->found);
+	schema_copy(&health_check_schema, c, check);
+	str_set(&c->status, HEALTH_CRITICAL);
+	str_set(&c->output, "Aliased check \"" SERVICE_MAINTENANCE_NAME
+	    "\" failing: ");
+	return search->found->n < ALIASES_MAX;
+}
+
+/* The critical checks keep traffic away until the agent has its own. */
 static void
 put_entry(struct server *srv, const struct maintenance_call *q,
     const struct node *n, const char *service_id, const struct acl *acl,
@@ -128,6 +185,10 @@ put_entry(struct server *srv, const struct maintenance_call *q,
 		maintenance_check_init(c, service_id, q->change.reason);
 		str_set(&c->node, n->node);
 	}
+	if (q->change.enable && *service_id != '\0')
+		store_each_check(srv->store, n->node, fail_alias,
+		    &(struct alias_search){ srv->store, service_id,
+		    &reg.checks });
 	str_set(&reg.cause.by, q->cause.by);
 	history_stamp(srv, &reg.cause, acl);
 	store_entry_register(entry, &reg);
