@@ -15,6 +15,7 @@
 #include "apid/v1/handlers.h"
 #include "apid/v1/tenancy.h"
 #include "common/base/log.h"
+#include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 
@@ -409,7 +410,7 @@ reply_early(struct request *r)
 {
 	if (strcmp(r->path, "*") == 0 && r->method == M_OTHER)
 		reply_empty(r, 200);
-	else if (!r->apid->http.unprintable && !path_printable(r->path))
+	else if (!r->apid->http.unprintable && !utf8_printable(r->path))
 		reply_empty(r, 400);
 	else
 		return (r->method & M_WRITES) == 0 && !path_has_key(r->path) &&

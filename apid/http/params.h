@@ -61,8 +61,6 @@ bool path_has_key(const char *path);
 char *path_settle(const char *path, bool writes);
 /* Writes a path escaped as Go's server does in a redirect. */
 void path_write(const char *path, struct wbuf *);
-/* Are all characters of it visible, in Go's opinion? */
-bool path_printable(const char *path);
 /* As Go's strconv.ParseBool: 1 t T TRUE true True, and six for false. */
 int bool_parse(const char *, bool *);
 

@@ -4,6 +4,7 @@
 #ifndef COMMON_BASE_UTF8_H
 #define COMMON_BASE_UTF8_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/base/buf.h"
@@ -16,5 +17,7 @@ size_t utf8_good(const char *s, size_t n);
 char *utf8_dup(const char *s, size_t n, size_t *out);
 /* The bytes of a code point, or of U+FFFD where it is none. */
 void utf8_put(struct wbuf *, unsigned long rune);
+/* Returns true if Go considers all characters visible. */
+bool utf8_printable(const char *);
 
 #endif

@@ -18,6 +18,7 @@
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/retry.h"
 #include "apid/setup.h"
+#include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/types/kv_session.h"
 
@@ -267,7 +268,7 @@ check_call(const struct request *r)
 {
 	/* The whole path, and one that a log and a header can show. */
 	if (strncmp(r->path, ROUTE, strlen(ROUTE)) != 0 ||
-	    r->tail != r->path + strlen(ROUTE) || !path_printable(r->path))
+	    r->tail != r->path + strlen(ROUTE) || !utf8_printable(r->path))
 		abort();
 	if (strcmp(asked.method, "KVS.Apply") == 0)
 		check_write(r);

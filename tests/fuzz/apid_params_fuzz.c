@@ -8,6 +8,7 @@
 
 #include "apid/http/caller.h"
 #include "apid/http/params.h"
+#include "common/base/utf8.h"
 #include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -91,7 +92,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	char	*text = xmemdup_str(data, n), *query = text;
 
-	(void)path_printable(text);
+	(void)utf8_printable(text);
 	check_bearer(text);
 	check_path(strsep(&query, "?"));
 	if (query != NULL)
