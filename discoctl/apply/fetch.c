@@ -60,6 +60,14 @@ fetch_add(struct plan *p, enum item_kind kind, struct json *object)
 	return false;
 }
 
+/* No file can define such a query, and its ID is a secret. */
+static bool
+is_unnamed_query(enum item_kind kind, const struct json *object)
+{
+	return kind == ITEM_QUERY && *text_of(object, "Name") == '\0' &&
+	    *text_of(json_get(object, "Template"), "Type") == '\0';
+}
+
 bool
 fetch_list(struct plan *p, enum item_kind kind, char *path,
     const char *tolerated, const char *what)
@@ -68,7 +76,7 @@ fetch_list(struct plan *p, enum item_kind kind, char *path,
 	bool		good = fetch_get(p, path, NULL, tolerated, what, &a);
 
 	for (struct json *j = fetch_first(&a); j != NULL && good; j = j->next)
-		good = fetch_add(p, kind, j);
+		good = is_unnamed_query(kind, j) || fetch_add(p, kind, j);
 	answer_free(&a);
 	if (good)
 		plan_sort(kind, &p->section[kind].stored);

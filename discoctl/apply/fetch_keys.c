@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "discoctl/apply/fetch.h"
 #include "discoctl/lib/key_txn.h"
@@ -64,6 +65,8 @@ reason_to_keep(const struct plan *p, const struct json *entry)
 		return "it belongs to a lock";
 	if (strstr(key, "/.") != NULL)
 		return "its file would be hidden";
+	if (strstr(key, "//") != NULL || !utf8_printable(key))
+		return "no file can have its name";
 	if (is_skipped(&p->section[ITEM_KEY], key))
 		return "its file was skipped";
 	return marks_folder(p, key) ? "its folder exists" : NULL;

@@ -77,6 +77,9 @@ read_key(struct walk *w, const char *file, const char *path)
 
 	if (utf8_good(file, strlen(file)) != strlen(file))
 		return plan_fail(w->plan, file, "the name is not valid UTF-8");
+	if (!utf8_printable(file))
+		return plan_fail(w->plan, file, "the name has a character that "
+		    "is not printable, such as a tab or a no-break space");
 	if ((value = file_read(path, LIMITS_WRITE_MAX, &len)) == NULL)
 		return fail_to_read(w, file);
 	item = add_item(w, file);

@@ -257,9 +257,6 @@ read_query(struct json *tree, struct item *item)
 		item->keep = "it belongs to a session";
 	if (!is_stored(item))
 		error = check_query(&q, item);
-	/* Such a query is known only by its ID. */
-	else if (str_empty(q.name) && str_empty(q.template.type))
-		str_set(&item->name, str_or(q.id, ""));
 	schema_clear(&prepared_query_schema, &q);
 	return error;
 }

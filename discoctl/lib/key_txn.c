@@ -4,12 +4,13 @@
  * A single operation goes to /v1/kv instead.  That route takes a value without
  * Base64, which adds a third, so it accepts values that fit no transaction.
  */
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/utf8.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/key_txn.h"
 #include "discoctl/lib/key_write.h"
@@ -17,6 +18,7 @@
 #define TXN_PATH	"/v1/txn"
 #define FAILED		"Error! Failed writing data for key %s"
 #define BLOCKED		"Endpoint is blocked"
+#define KEY_LEN_SAFE	4096	/* Such a key fits in a URL, also if escaped. */
 
 enum outcome { WRITTEN, FAILURE, TOO_MANY };
 
@@ -36,9 +38,8 @@ goes_alone(const struct key_op *op)
 	    strcmp(strrchr(path, '/'), "/.") == 0 ||
 	    strcmp(strrchr(path, '/'), "/..") == 0;
 	free(path);
-	for (const char *c = op->key; *c != '\0'; c++)
-		unclean |= iscntrl((unsigned char)*c) != 0;
-	return op->ttl != NULL || (unclean && op->verb == KEY_SET);
+	return op->ttl != NULL || (op->verb == KEY_SET && (unclean ||
+	    !utf8_printable(op->key) || strlen(op->key) > KEY_LEN_SAFE));
 }
 
 static void
@@ -150,6 +151,22 @@ write_single(struct ctl *c, const struct key_op *op)
 	return outcome;
 }
 
+/* A denial is reported like that of a single write, which has a hint. */
+static void
+print_rejection(struct ctl *c, const struct key_op *op, const char *reason)
+{
+	struct answer	 denial = { .status = 403, .body = xstrdup(reason) };
+	char		*what;
+
+	xasprintf(&what, FAILED, op->key);
+	if (err_is_denial(reason))
+		print_response_error(c, what, TXN_PATH, &denial);
+	else
+		fprintf(stderr, "%s: %s\n", what, reason);
+	answer_free(&denial);
+	free(what);
+}
+
 /* Names the first operation that failed, if the response says which it is. */
 static void
 print_failure(struct ctl *c, const struct key_op *ops, size_t n,
@@ -164,8 +181,7 @@ print_failure(struct ctl *c, const struct key_op *ops, size_t n,
 	errors = tree != NULL ? json_get(tree, "Errors") : NULL;
 	if (errors != NULL && errors->child != NULL &&
 	    (i = (size_t)number_of(errors->child, "OpIndex")) < n)
-		fprintf(stderr, FAILED ": %s\n", ops[i].key,
-		    text_of(errors->child, "What"));
+		print_rejection(c, &ops[i], text_of(errors->child, "What"));
 	else
 		print_response_error(c, what, TXN_PATH, a);
 	json_free(tree);

@@ -117,6 +117,8 @@ def check_keys() -> None:
     put("shop/free", b"", f"flags={LOCK_FLAGS}")
     put("shop/slot", b"", f"flags={SEMAPHORE_FLAGS}")
     put("shop/held", b"", "acquire=" + api("PUT", "session/create", {"Checks": []})["ID"])
+    nameless = ["shop//twice", "shop/no\u00a0break"]
+    api("PUT", "txn", [{"KV": {"Verb": "set", "Key": key}} for key in nameless])
     write({"keys/shop/pool": "a\nsecret\nc\n", "keys/shop/raw": b"\xef\xbb\xbf\0\r\n",
            "keys/shop/.hidden": "x", ".git/config": "x", "README": "x"})
     (WORK / "outside").write_text("x")
@@ -141,6 +143,9 @@ def check_keys() -> None:
          after["shop/pool"]["Flags"] == 2**64 - 1, "values are exact, and flags stay")
     told(after["shop/pool"]["ModifyIndex"] == after["shop/raw"]["ModifyIndex"],
          "they change in one transaction")
+    api("PUT", "txn", [{"KV": {"Verb": "delete", "Key": key}} for key in nameless])
+    write({"keys/shop/a": "1", "keys/shop/b\u200b": "2"})
+    refuses("a key that no client could read stops all writes", "not printable")
     write({f"keys/many/{i}": "v" for i in range(130)} | {"keys/many/large": bytes(450000)})
     plan = json.loads(ctl("apply", "-format=json", "site")[1])
     applies("a plan says that the keys do not fit", 2, "do not fit in one transaction")
@@ -213,8 +218,12 @@ def check_objects() -> None:
     (SITE / "queries/redis.yaml").write_text("x")
     applies("a skipped file stops pruning", 2, "= query   redis (kept", *prune)
     (SITE / "queries/redis.yaml").unlink()
+    unnamed = api("POST", "query", {"Service": {"Service": "x"}, "Session": api(
+        "PUT", "session/create", {"Checks": []})["ID"]})["ID"]
+    told(unnamed not in ctl("apply", *prune, "site")[1], "a plan hides an unnamed query's ID")
     before = set(objects())
     settles("objects are pruned once", *prune)
+    told(api("GET", "query/" + unnamed) is not None, "that query stays")
     told(before - set(objects()) == {
         "policy web", "role team", "query redis", "entry service-splitter/web",
         "entry service-router/web", "entry service-resolver/web"},
@@ -300,9 +309,16 @@ def check_import() -> None:
              "TTL" in after["in/t"], "a key with a TTL does not split the others")
         write({"keys/in/t": "2"})
         applies("a key that has a file must not expire", 2, "it loses its TTL")
-    got = imports([{"key": "a\tb", "value": b""}, {"key": "c", "value": b""}])
-    told(got[0] == 1 and "not printable" in got[1] and "in/a\tb" not in rows("in/"),
-         "a key that no client could read is refused", got)
+    for key in "a\tb", "a\u00a0b":
+        got = imports([{"key": key, "value": b""}, {"key": "c", "value": b""}])
+        told(got[0] == 1 and "not printable" in got[1] and "in/" + key not in rows("in/"),
+             f"{key!a}, which no client could read, is refused", got)
+    if DISCO:
+        got = imports([{"key": "k" * 40000, "value": b""}, {"key": "c", "value": b""}])
+        told(got[0] == 1, "so is a key that fits no URL", got[1][-300:])
+    got = ctl("kv", "import", '[{"key": "in/a"}, {"key": "in/b"}]', token="")
+    told(got[0] == 1 and "Permission denied" in got[1] and "no token was given" in got[1],
+         "a denied import has a hint", got)
     api("DELETE", "kv/in/?recurse")
 
 
