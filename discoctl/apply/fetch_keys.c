@@ -17,6 +17,8 @@
 
 /* With more top-level names than this, one list is faster. */
 #define READS_MAX	64
+/* In a listed name, U+FFFD stands for a byte that is not valid UTF-8. */
+#define REPLACEMENT	"\xef\xbf\xbd"
 
 static uint64_t
 unsigned_of(const struct json *j, const char *key)
@@ -60,12 +62,15 @@ reason_to_keep(const struct plan *p, const struct json *entry)
 	const char	*key = text_of(entry, "Key");
 	const char	*flags = text_of(entry, "Flags");
 
+	/* A released lock has only its LockIndex, which serves for fencing. */
 	if (*text_of(entry, "Session") != '\0' ||
+	    unsigned_of(entry, "LockIndex") > 0 ||
 	    strcmp(flags, LOCK_FLAGS) == 0 || strcmp(flags, SEM_FLAGS) == 0)
 		return "it belongs to a lock";
 	if (strstr(key, "/.") != NULL)
 		return "its file would be hidden";
-	if (strstr(key, "//") != NULL || !utf8_printable(key))
+	if (strstr(key, "//") != NULL || strstr(key, REPLACEMENT) != NULL ||
+	    !utf8_printable(key))
 		return "no file can have its name";
 	if (is_skipped(&p->section[ITEM_KEY], key))
 		return "its file was skipped";

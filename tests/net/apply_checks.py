@@ -116,9 +116,12 @@ def check_keys() -> None:
     put("shop/pool", b"a\nb\nc\n", "flags=18446744073709551615")
     put("shop/free", b"", f"flags={LOCK_FLAGS}")
     put("shop/slot", b"", f"flags={SEMAPHORE_FLAGS}")
-    put("shop/held", b"", "acquire=" + api("PUT", "session/create", {"Checks": []})["ID"])
+    session = api("PUT", "session/create", {"Checks": []})["ID"]
+    for key, step in ("held", "acquire"), ("vacant", "acquire"), ("vacant", "release"):
+        put("shop/" + key, b"", f"{step}={session}")
     nameless = ["shop//twice", "shop/no\u00a0break"]
     api("PUT", "txn", [{"KV": {"Verb": "set", "Key": key}} for key in nameless])
+    api("PUT", "kv/shop/latin%E9", b"")
     write({"keys/shop/pool": "a\nsecret\nc\n", "keys/shop/raw": b"\xef\xbb\xbf\0\r\n",
            "keys/shop/.hidden": "x", ".git/config": "x", "README": "x"})
     (WORK / "outside").write_text("x")
@@ -144,6 +147,7 @@ def check_keys() -> None:
     told(after["shop/pool"]["ModifyIndex"] == after["shop/raw"]["ModifyIndex"],
          "they change in one transaction")
     api("PUT", "txn", [{"KV": {"Verb": "delete", "Key": key}} for key in nameless])
+    api("DELETE", "kv/shop/latin%E9")
     write({"keys/shop/a": "1", "keys/shop/b\u200b": "2"})
     refuses("a key that no client could read stops all writes", "not printable")
     write({f"keys/many/{i}": "v" for i in range(130)} | {"keys/many/large": bytes(450000)})
