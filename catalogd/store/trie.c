@@ -5,6 +5,7 @@
  */
 #include "catalogd/store/trie.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,10 +19,16 @@ struct trie_node {
 	uint8_t			 mask;		/* the one bit that is tested */
 };
 
+static bool
+is_node(const void *p)
+{
+	return (uintptr_t)p & 1;
+}
+
 static struct trie_node *
 as_node(void *p)
 {
-	return (uintptr_t)p & 1 ? (struct trie_node *)((uintptr_t)p - 1) : NULL;
+	return is_node(p) ? (struct trie_node *)((uintptr_t)p - 1) : NULL;
 }
 
 static void *
@@ -39,9 +46,7 @@ side(const struct trie_node *n, const char *key, size_t len)
 static uint64_t
 max_of(void *p)
 {
-	struct trie_node *n = as_node(p);
-
-	return n != NULL ? n->max : ((struct trie_leaf *)p)->index;
+	return is_node(p) ? as_node(p)->max : ((struct trie_leaf *)p)->index;
 }
 
 static struct trie_leaf *
@@ -205,13 +210,12 @@ void
 trie_cut(struct trie *t, const char *prefix, struct trie *out)
 {
 	void *p = prefix_root(t, prefix);
-	struct trie_node *n;
 
 	out->root = p;
 	if (p == NULL)
 		return;
-	n = as_node(p);
-	take_out(t, p, n != NULL ? n->parent : ((struct trie_leaf *)p)->parent);
+	take_out(t, p, is_node(p) ? as_node(p)->parent :
+	    ((struct trie_leaf *)p)->parent);
 	set_parent(p, NULL);
 }
 

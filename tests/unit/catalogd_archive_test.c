@@ -150,7 +150,7 @@ same_tar(const uint8_t *a, const uint8_t *b, size_t n)
 
 START_TEST(writes_them_again_byte_for_byte)
 {
-	size_t			 len, tlen, blen, jlen, i;
+	size_t			 len, tlen, blen, jlen;
 	char			*p = file(vectors[_i], "snap", &len), err[256];
 	char			*text = file(vectors[_i], "json", &jlen);
 	struct json		*top = json_parse(text, jlen, err, sizeof(err));
@@ -173,7 +173,7 @@ START_TEST(writes_them_again_byte_for_byte)
 	}
 	a = archive_out_new(&m, &state, (int64_t)strtoull((char *)tar + 136,
 	    NULL, 8));
-	for (i = 0; archive_out_next(a, &out); i++)
+	while (archive_out_next(a, &out))
 		;
 	archive_out_free(a);
 	ck_assert_int_eq(memcmp(out.p, "\x1f\x8b\x08\0\0\0\0\0\0\xff", 10), 0);

@@ -83,12 +83,11 @@ START_TEST(those_who_are_gone_are_remembered_within_bounds)
 	struct peer		*p;
 	uint64_t		 hidden;
 	unsigned		 i;
-	int			 n;
 
 	for (i = 1; i <= 5000; i++) {
 		a = address(i, 1);
 		p = peer_came(ps, &a);
-		for (n = 0; peer_take_line(p, 1, &hidden); n++)
+		while (peer_take_line(p, 1, &hidden))
 			;
 		peer_left(ps, p);
 	}

@@ -93,7 +93,7 @@ END_TEST
 
 START_TEST(servers_know_the_hash_of_the_secret)
 {
-	uint8_t	 secret[TICKET_SECRET_LEN] = "0123456789abcdef";
+	uint8_t	 secret[TICKET_SECRET_LEN + 1] = "0123456789abcdef";
 	char	 hash[TICKET_HASH_TEXT];
 
 	ticket_hash(secret, hash);

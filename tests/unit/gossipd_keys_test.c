@@ -6,8 +6,8 @@
 #include "tests/unit/common_unit.h"
 
 static struct mesh m;
-static const uint8_t key1[16] = "first key of all";
-static const uint8_t key2[32] = "a second one, twice as long as 1";
+static const uint8_t key1[16] = "the initial key";
+static const uint8_t key2[32] = "a second one, of twice the size";
 
 struct result {
 	unsigned	calls, nodes, answers, errors, nkeys, nprimary;
@@ -159,11 +159,11 @@ START_TEST(a_list_counts_who_has_which_and_which_is_first)
 	r = keys(&m.node[0], KEY_LIST, NULL, 0);
 	ck_assert_str_eq(r.error, "");
 	ck_assert_uint_eq(r.nkeys, 2);
-	ck_assert_str_eq(r.key[0], "Zmlyc3Qga2V5IG9mIGFsbA==");
+	ck_assert_str_eq(r.key[0], "dGhlIGluaXRpYWwga2V5AA==");
 	ck_assert_uint_eq(r.on[0], 3);
 	ck_assert_uint_eq(r.on[1], 1);
 	ck_assert_uint_eq(r.nprimary, 1);
-	ck_assert_str_eq(r.primary, "Zmlyc3Qga2V5IG9mIGFsbA==");
+	ck_assert_str_eq(r.primary, "dGhlIGluaXRpYWwga2V5AA==");
 	ck_assert_uint_eq(m.node[0].saves, 0);
 	mesh_free(&m);
 }

@@ -277,7 +277,7 @@ END_TEST
 
 START_TEST(without_the_key_nobody_is_believed)
 {
-	static const uint8_t	 key[16] = "0123456789abcdef";
+	static const uint8_t	 key[16] = "0123456789abcde";
 	struct mesh		 m;
 	struct sf_query		 q = {
 		.id = 9, .ltime = 5, .name = span_str("_disco_notes"),
