@@ -8,7 +8,7 @@ import { keyAddress } from "./keys.js";
 import { withoutSidecars } from "./sidecars.js";
 import { filteredList, heading, notice } from "./widgets.js";
 
-const POLL_MS = 10000;		/* a browser has too few connections for blocking queries */
+const POLL_MS = 3000;		/* a browser has too few connections for blocking queries */
 const TYPING_MS = 300;
 const SERVICES_MAX = 10;	/* whose instances are read */
 const PART_MIN = 3;		/* a shorter text must be a whole ID or address */

@@ -11,7 +11,7 @@ import { guard } from "./permissions.js";
 import { decodeValue } from "./value.js";
 import { button, code, emptyState, loading, notice } from "./widgets.js";
 
-const POLL_MS = 5000;
+const POLL_MS = 3000;
 const EXPANDED = 5;		/* versions whose changes are shown at first */
 
 /**

@@ -18,7 +18,7 @@ import { showTopology } from "./topology.js";
 import { emptyState, facts, filteredList, heading, loading, notice, unknownState } from "./widgets.js";
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
-const SLOW_POLL_MS = 5000;
+const SLOW_POLL_MS = 3000;
 const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
 const TAGS_LENGTH = 36;		/* characters that fit in a row of the services list */
 const MB = 1048576;
