@@ -40,7 +40,8 @@ export function reach(rows, partly) {
 /*
  * rows: what belongs to it, the oldest first.  own: the kind of row that says
  * whether it is there; count: how many of these are there now.  since: as reach()
- * says.  Returns [{ from, to, state, why }] from `from` to `now`, without holes.
+ * says.  Returns [{ from, to, state, why }] from `from` to `now`, without holes.  The
+ * last one is marked `assumed` if only the present state says that it is so bad.
  */
 export function spans(rows, { own, count = 1, status, since, from, now }) {
 	const owners = new Map(), things = new Map(), nodes = new Map(), n = STATES.map(() => 0), steps = [], pieces = [];
@@ -131,8 +132,8 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	const is = LEVELS.get(status) || WELL;
 	if (is === CRITICAL && pieces.at(-1).level === WAITING)		/* a first result that fails has no row */
 		pieces.at(-1).level = is;
-	const last = pieces.at(-1).level;
-	if (last < is && last !== UNKNOWN && last !== 0)
+	const last = pieces.at(-1).level, assumed = last < is && last !== UNKNOWN && last !== 0;
+	if (assumed)
 		for (const p of pieces.filter(p => p.level === WELL || (p.level > UNKNOWN && p.level < is)))
 			p.level = is;
 	for (let i = pieces.length - 1; last > is && i >= 0 && pieces[i].level > is; i--)
@@ -148,6 +149,7 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 			all.push({ from: p.from, to: now, state, why: p.why });
 	}
 	all.forEach((s, i) => { s.to = all[i + 1]?.from ?? now; });
+	all.at(-1).assumed = assumed;
 	return all;
 }
 

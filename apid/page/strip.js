@@ -5,7 +5,7 @@
 import { follow, here, known, path } from "./api.js";
 import { briefWords, leaderless, reach, spans, withGap, words } from "./day.js";
 import { svg } from "./dom.js";
-import { staleSince } from "./freshness.js";
+import { isCurrent, staleSince } from "./freshness.js";
 import { followHistory } from "./past.js";
 
 const DAY_MS = 86400000;
@@ -65,7 +65,8 @@ export function followNodeDays(v, fn) {
 
 /*
  * Spans, made once for each history: a state that is newer would seem to have
- * changed without a row, and so waits for the next one.
+ * changed without a row, and so waits for the next one.  A failure without a row may
+ * also be older than the history's response, or have begun since the history stopped.
  */
 function recordedDay(keys, own, status, count) {
 	const now = Math.ceil(Date.now() / STEP_MS) * STEP_MS;
@@ -75,6 +76,8 @@ function recordedDay(keys, own, status, count) {
 		return old;
 	const rows = keys.flatMap(k => past.of.get(k) || []).sort((a, b) => a.Index - b.Index);
 	const made = spans(rows, { own, count, status, since: past.since, from: now - DAY_MS, now });
+	if (made.at(-1).assumed)
+		return isCurrent() ? made : [{ from: now - DAY_MS, to: now, state: "unknown", why: "" }];
 	if (made.at(-1).state === status)
 		past.days.set(keys[0], made);
 	return made;
