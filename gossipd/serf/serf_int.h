@@ -60,7 +60,8 @@ struct serf {
 	uint64_t		 now;		/* time of the current call */
 
 	struct serf_member	*member;	/* by number of the name */
-	uint32_t		 nmember;
+	struct peer_coord	**peers;	/* by number of the name */
+	uint32_t		 nmember, npeers;
 	struct node_ids		 node_ids;
 	uint64_t		 healing_until;	/* serf_reconnect() */
 	size_t			 count[MEMBER_FAILED + 1];
@@ -84,8 +85,6 @@ struct serf {
 	uint64_t		 step_until;
 	uint64_t		 reap_at, reconnect_at, conflict_at;
 	struct coord_self	*coord;		/* NULL: they are off */
-	struct peer_coord	**peers;	/* by number of the name */
-	uint32_t		 npeers;
 	struct wbuf		 ack, msg;	/* payload of acks; message
 						   being made */
 	struct notes		*notes;		/* NULL: there are none here */

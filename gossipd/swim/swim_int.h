@@ -79,12 +79,12 @@ struct address_claim {
 
 enum probe_phase { PROBE_IDLE, PROBE_DIRECT, PROBE_INDIRECT };
 struct probe {
-	enum probe_phase	 phase;
 	struct ident		*id;		/* a reference */
 	struct ident		*via[PROBE_VIA]; /* asked to ping; references */
 	uint32_t		 inc, seq;
 	uint64_t		 start, direct_until, until;
 	unsigned		 relays, want_nacks, nacks;
+	enum probe_phase	 phase : 8;
 	bool			 tcp_acked;
 };
 
@@ -117,6 +117,7 @@ struct swim {
 	uint32_t		 inc, seq;	/* own, last used */
 	unsigned		 health;
 	bool			 leaving;
+	bool			 quiet;		/* learn, do not gossip */
 	uint8_t			*behind;	/* bits by number, or NULL */
 
 	struct sview		*view;
@@ -154,7 +155,6 @@ struct swim {
 	struct rate		 corrections;	/* of members with old news */
 	struct rate		 asks;		/* of suspects */
 	const struct gaddr	*from;		/* whose datagram; or NULL */
-	bool			 quiet;		/* learn, do not gossip */
 	uint64_t		 due;		/* as swim_next() said */
 
 	struct wbuf		 msg, packet, payload;	/* being made */
