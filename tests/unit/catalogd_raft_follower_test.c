@@ -28,7 +28,6 @@ struct node {
 	bool		 dialing;
 	int		 applied;
 	int		 incoming;	/* the socket that the peer writes to */
-	bool		 stalls;
 };
 
 static struct ev *ev;
@@ -70,8 +69,6 @@ on_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 	node->applied++;
 	if (node->slow)
 		usleep(APPLY_US);
-	if (node->stalls)
-		stall(node);
 }
 
 static void
@@ -216,17 +213,19 @@ START_TEST(a_slow_follower_lags_until_it_has_caught_up)
 }
 END_TEST
 
-START_TEST(a_follower_tells_its_leader_of_a_long_entry)
+START_TEST(a_follower_reports_long_work_to_its_leader)
 {
 	struct node	nodes[2];
 	uint64_t	stalled;
 
 	setup(nodes);
-	nodes[1].stalls = true;
+	/* The nodes share a loop, so an unread response would seem late. */
+	do
+		step(nodes);
+	while (unread_bytes(&nodes[0]) > 0);
 	stalled = replica_stalled_ms(nodes[0].replica);
-	ck_assert_int_eq(replica_propose(nodes[0].replica,
-	    (const uint8_t *)"x", 1, NULL), 0);
-	while (nodes[1].applied == 0 || unread_bytes(&nodes[0]) > 0)
+	stall(&nodes[1]);
+	while (unread_bytes(&nodes[0]) > 0)
 		step(nodes);
 	ck_assert_uint_gt(replica_stalled_ms(nodes[0].replica) - stalled,
 	    STARVED_MS / 2);
@@ -235,4 +234,4 @@ START_TEST(a_follower_tells_its_leader_of_a_long_entry)
 END_TEST
 
 UNIT_MAIN("catalogd_raft_follower", a_slow_follower_lags_until_it_has_caught_up,
-    a_follower_tells_its_leader_of_a_long_entry)
+    a_follower_reports_long_work_to_its_leader)
