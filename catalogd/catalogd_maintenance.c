@@ -73,21 +73,14 @@ static struct maint_request *
 request_new(struct catalogd *c, const struct health_check *row)
 {
 	struct maint_request	*q = xcalloc(1, sizeof(*q));
-	const char		*text = str_or(row->notes, "");
-	char			 err[128];
-	struct json		*tree;
 
 	q->catalogd = c;
 	schema_copy(&health_check_schema, &q->row, row);
 	q->service_id = maintenance_request_target(q->row.check_id);
 	q->check_id = maintenance_check_id(q->service_id);
-	tree = json_parse(text, strlen(text), err, sizeof(err));
-	q->obsolete = tree == NULL || schema_json_decode(
-	    &maintenance_notes_schema, tree, 0, &q->notes, err, sizeof(err),
-	    NULL) == -1 || q->notes.lasts_ns < 0 ||
-	    q->notes.lasts_ns > MAINTENANCE_MAX_NS ||
+	q->obsolete = !maintenance_notes_parse(row->notes, &q->notes) ||
+	    q->notes.lasts_ns < 0 || q->notes.lasts_ns > MAINTENANCE_MAX_NS ||
 	    gotime_ns(&q->notes.time) <= 0;
-	json_free(tree);
 	TAILQ_INSERT_TAIL(&c->maint_requests->list, q, entry);
 	return q;
 }
@@ -217,7 +210,7 @@ remove_leaders_check(const struct maint_request *q)
 	struct agent		*a = q->catalogd->agent;
 	struct local_check	*c = agent_check_any(a, q->check_id);
 
-	a->by = q->obsolete ? NULL : q->notes.by;
+	a->by = q->notes.by;
 	if (c == NULL)
 		agent_check_stray(a, q->check_id,
 		    agent_owner_of_id(a, q->service_id));
@@ -245,10 +238,11 @@ take(struct maint_request *q, uint64_t now)
 		lasts_ns -= age_ns;
 		q->obsolete = lasts_ns <= 0;
 	}
-	if (q->obsolete || !q->notes.enable)
+	if (q->obsolete)
+		return;
+	if (!q->notes.enable)
 		remove_leaders_check(q);
-	if (!q->obsolete)
-		apply(q, lasts_ns, now);
+	apply(q, lasts_ns, now);
 }
 
 /* ---- confirming ---- */
@@ -263,7 +257,7 @@ is_synced(const struct maint_request *q)
 }
 
 /*
- * A repair corrects the alias checks that anti-entropy has left alone.  After a
+ * A repair corrects the checks that the leader has kept critical.  After a
  * failure, the next full sync finds the request again.
  */
 static void

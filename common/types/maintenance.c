@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/codec/json.h"
 #include "common/types/maintenance.h"
 #include "common/types/names.h"
 
@@ -49,6 +50,22 @@ const char *
 maintenance_request_target(const char *check_id)
 {
 	return after_prefix(check_id, MAINTENANCE_REQUEST);
+}
+
+bool
+maintenance_notes_parse(const char *text, struct maintenance_notes *notes)
+{
+	char		 err[128];
+	struct json	*tree;
+	bool		 valid;
+
+	*notes = (struct maintenance_notes){ 0 };
+	text = str_or(text, "");
+	tree = json_parse(text, strlen(text), err, sizeof(err));
+	valid = tree != NULL && schema_json_decode(&maintenance_notes_schema,
+	    tree, 0, notes, err, sizeof(err), NULL) == 0;
+	json_free(tree);
+	return valid;
 }
 
 void

@@ -51,6 +51,11 @@ char *maintenance_request_id(const char *service_id);
 /* These return the service ID within such an ID, or NULL for any other ID. */
 const char *maintenance_check_target(const char *check_id);
 const char *maintenance_request_target(const char *check_id);
+/*
+ * Decodes the Notes of a request's check.  Returns false if they are invalid.
+ * The caller clears the result in either case.
+ */
+bool maintenance_notes_parse(const char *text, struct maintenance_notes *);
 /* Fills in a zeroed check, except its node. */
 void maintenance_check_init(struct health_check *, const char *service_id,
     const char *reason);

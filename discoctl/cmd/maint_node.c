@@ -57,18 +57,11 @@ static bool
 read_request(const struct answer *checks, const char *service_id,
     struct maintenance_notes *notes)
 {
-	char		*id = maintenance_request_id(service_id), err[128];
+	char		*id = maintenance_request_id(service_id);
 	const char	*text = text_of(find_check(checks, id), "Notes");
-	struct json	*tree;
-	bool		 valid;
 
-	tree = json_parse(text, strlen(text), err, sizeof(err));
-	*notes = (struct maintenance_notes){ 0 };
-	valid = tree != NULL && schema_json_decode(&maintenance_notes_schema,
-	    tree, 0, notes, err, sizeof(err), NULL) == 0;
-	json_free(tree);
 	free(id);
-	return valid;
+	return maintenance_notes_parse(text, notes);
 }
 
 static void

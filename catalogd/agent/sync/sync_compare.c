@@ -198,12 +198,6 @@ compare_checks(struct agent *a, struct health_check_vec *remote,
 		}
 		if (l->deleted)
 			continue;
-		/* The leader fails a sidecar's alias along with a request. */
-		if (held->n > 0 && l->kind == CHECK_ALIAS &&
-		    str_equal(r->status, HEALTH_CRITICAL)) {
-			agent_check_synced(a, l, true);
-			continue;
-		}
 		/* The row of an inherited check can be older than the name. */
 		if (same_name(l->chk.service_name, r->service_name) &&
 		    !l->inherited)

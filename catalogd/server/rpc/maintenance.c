@@ -131,34 +131,47 @@ notes_of(const struct server *srv, const struct maintenance_call *q,
 	return text;
 }
 
-/* The check of a configuration file has no type. */
-static bool
-is_alias(const struct health_check *c)
+/*
+ * Returns the ID of the instance that a sidecar's alias check follows, or NULL
+ * for any other check.  The check of a configuration file has no type.
+ */
+static const char *
+alias_target(const struct store *store, const char *node,
+    const struct health_check *c)
 {
-	return str_equal(c->type, "alias") || strncmp(str_or(c->name, ""),
-	    SIDECAR_ALIAS_NAME, strlen(SIDECAR_ALIAS_NAME)) == 0;
+	const struct node_service	*proxy;
+
+	if (str_empty(c->service_id) || (!str_equal(c->type, "alias") &&
+	    strncmp(str_or(c->name, ""), SIDECAR_ALIAS_NAME,
+	    strlen(SIDECAR_ALIAS_NAME)) != 0))
+		return NULL;
+	proxy = store_service(store, node, c->service_id);
+	return proxy == NULL ? NULL :
+	    str_or(proxy->proxy.destination_service_id, NULL);
 }
 
 /* The mesh sees only a sidecar's checks, so its alias must fail too. */
-static bool
-fail_alias(const struct node *n, const struct health_check *check, void *arg)
+static void
+fail_alias(struct health_check *c)
 {
-	struct alias_search		*search = arg;
-	const struct node_service	*proxy;
-	struct health_check		*c;
-
-	if (!is_alias(check) || str_empty(check->service_id) ||
-	    str_equal(check->status, HEALTH_CRITICAL))
-		return true;
-	proxy = store_service(search->store, n->node, check->service_id);
-	if (proxy == NULL || !str_equal(proxy->proxy.destination_service_id,
-	    search->service_id))
-		return true;
-	c = VEC_ADD(search->found);
-	schema_copy(&health_check_schema, c, check);
 	str_set(&c->status, HEALTH_CRITICAL);
 	str_set(&c->output, "Aliased check \"" SERVICE_MAINTENANCE_NAME
 	    "\" failing: ");
+}
+
+static bool
+add_failed_alias(const struct node *n, const struct health_check *check,
+    void *arg)
+{
+	struct alias_search	*search = arg;
+	struct health_check	*c;
+
+	if (str_equal(check->status, HEALTH_CRITICAL) || !str_equal(
+	    alias_target(search->store, n->node, check), search->service_id))
+		return true;
+	c = VEC_ADD(search->found);
+	schema_copy(&health_check_schema, c, check);
+	fail_alias(c);
 	return search->found->n < ALIASES_MAX;
 }
 
@@ -186,7 +199,7 @@ put_entry(struct server *srv, const struct maintenance_call *q,
 		str_set(&c->node, n->node);
 	}
 	if (q->change.enable && *service_id != '\0')
-		store_each_check(srv->store, n->node, fail_alias,
+		store_each_check(srv->store, n->node, add_failed_alias,
 		    &(struct alias_search){ srv->store, service_id,
 		    &reg.checks });
 	str_set(&reg.cause.by, q->cause.by);
@@ -255,4 +268,45 @@ maintenance_forget_instance(struct server *srv,
 		wb_free(&entry);
 	}
 	free(removal.check_id);
+}
+
+/* Returns true while a request to begin a maintenance is pending. */
+static bool
+is_requested(const struct store *store, const char *node,
+    const char *service_id)
+{
+	char			*id = maintenance_request_id(service_id);
+	const struct health_check *row = store_check(store, node, id);
+	struct maintenance_notes notes = { 0 };
+	bool			 requested;
+
+	requested = row != NULL && str_empty(row->service_id) &&
+	    maintenance_notes_parse(row->notes, &notes) && notes.enable;
+	schema_clear(&maintenance_notes_schema, &notes);
+	free(id);
+	return requested;
+}
+
+bool
+maintenance_keeps_check(const struct server *srv,
+    const struct deregister_request *req)
+{
+	const char	*target = maintenance_check_target(req->check_id);
+
+	return str_empty(req->service_id) && target != NULL &&
+	    is_requested(srv->store, req->node, target);
+}
+
+void
+maintenance_fail_aliases(const struct server *srv, struct register_request *req)
+{
+	for (size_t i = 0; i < req->checks.n; i++) {
+		struct health_check	*c = &req->checks.item[i];
+		const char		*target = alias_target(srv->store,
+					    req->node, c);
+
+		if (target != NULL && !str_equal(c->status, HEALTH_CRITICAL) &&
+		    is_requested(srv->store, req->node, target))
+			fail_alias(c);
+	}
 }
