@@ -18,6 +18,7 @@ const PERMISSIONS = ["key", "service", "node", "intention", "session", "agent", 
  * @typedef {import("./widgets.js").Content} Content
  * @typedef {{ noun: string, plural: string, summary: string, id: (row: any) => string, name: (row: any) => string }} Kind
  * @typedef {{ ID: string, Name: string }} Link
+ * @typedef {(where: string, params?: object) => Promise<any>} Read
  * @typedef {object} Grants What a token or a role has.
  * @property {Link[]} [Policies]
  * @property {{ ServiceName: string }[]} [ServiceIdentities]
@@ -124,11 +125,30 @@ export async function aclList(v, { noun, plural, summary, id, name }, create, ma
 }
 
 /**
+ * Returns a function like get(), which then polls until the signal is aborted.
+ * @param {AbortSignal} signal @param {() => unknown} changed Runs when a result is outdated.
+ * @returns {Read}
+ */
+const pollingRead = (signal, changed) => (where, params) => new Promise((resolve, reject) => {
+	let first = true;
+
+	follow(where, data => {
+		if (!first)
+			changed();
+		first = false;
+		resolve(data);
+	}, { signal, params: { ...LOCAL, ...params }, every: POLL_MS, aside: true, failed(error) {
+		first = false;
+		reject(error);
+	} });
+});
+
+/**
  * The view of one of them.  It watches the list, because the API reports a missing one as a denial.
  * @template Row
  * @param {import("./widgets.js").View} v @param {Kind} kind
- * @param {(row: Row, signal: AbortSignal) => Promise<{ summary?: string, actions: Content, content: Content }>} describe
- *     The signal is aborted when the page is drawn again.
+ * @param {(row: Row, read: Read, signal: AbortSignal) => Promise<{ summary?: string, actions: Content, content: Content }>} describe
+ *     The page is drawn again when the row or a result of read() changes.  That aborts the signal.
  */
 export async function aclPage(v, { noun, plural, id, name }, describe) {
 	const wanted = v.rest.join("/"), title = capitalized(noun);
@@ -141,10 +161,8 @@ export async function aclPage(v, { noun, plural, id, name }, describe) {
 		drawn.abort();
 		const { signal } = drawn = new AbortController();
 		const page = row === undefined ? { content: emptyState(title + " not found", "No " + noun + " has the ID ", code(wanted), ".") } :
-			await describe(row, signal).catch(error => {
-				setTimeout(() => signal.aborted || draw(row), POLL_MS);
-				return { content: notice("bad", "Could not load the " + noun + ": " + error.message) };
-			});
+			await describe(row, pollingRead(signal, () => draw(row)), signal)
+				.catch(error => ({ content: notice("bad", "Could not load the " + noun + ": " + error.message) }));
 
 		if (signal.aborted)
 			return;

@@ -1,8 +1,8 @@
 /*
  * ACL policies and their rules.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, links, LOCAL, readUnchanged } from "./acl.js";
-import { get, path, request } from "./api.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, links, readUnchanged } from "./acl.js";
+import { path, request } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
 import { linkedTokens } from "./tokens.js";
@@ -50,21 +50,19 @@ function editPolicy(policy) {
 
 /**
  * Returns the roles with the policy, and the tokens that have it directly or through one of them.
- * @param {string} id
+ * @param {string} id @param {import("./acl.js").Read} read
  */
-async function readUsers(id) {
-	/** @param {string} plural @param {object} link */
-	const read = (plural, link) => get(path("acl", plural), { params: { ...LOCAL, ...link } });
+async function readUsers(id, read) {
 	/** @type {import("./acl.js").Link[]} */
-	const roles = await read("roles", { policy: id });
-	const tokens = await Promise.all([read("tokens", { policy: id }), ...roles.map(r => read("tokens", { role: r.ID }))]);
+	const roles = await read(path("acl", "roles"), { policy: id });
+	const tokens = await Promise.all([{ policy: id }, ...roles.map(r => ({ role: r.ID }))].map(link => read(path("acl", "tokens"), link)));
 
 	return { roles, tokens: [...new Map(tokens.flat().map(t => [t.AccessorID, t])).values()] };
 }
 
-/** @param {Policy} listed */
-async function describe({ ID }) {
-	const [p, { roles, tokens }] = await Promise.all([get(path("acl", "policy", ID), { params: LOCAL }), readUsers(ID)]);
+/** @param {Policy} listed @param {import("./acl.js").Read} read */
+async function describe({ ID }, read) {
+	const [p, { roles, tokens }] = await Promise.all([read(path("acl", "policy", ID)), readUsers(ID, read)]);
 
 	return {
 		summary: p.Description,

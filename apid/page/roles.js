@@ -1,8 +1,8 @@
 /*
  * ACL roles, and what they grant.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, LOCAL, readUnchanged } from "./acl.js";
-import { get, path, send } from "./api.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, readUnchanged } from "./acl.js";
+import { path, send } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
 import { linkedTokens } from "./tokens.js";
@@ -35,10 +35,10 @@ async function editRole(v, role) {
 		});
 }
 
-/** @param {View} v @param {Role} r */
-async function describe(v, r) {
-	const [users, ...policies] = await Promise.all([get(path("acl", "tokens"), { params: { ...LOCAL, role: r.ID } }),
-		...(r.Policies ?? []).map(p => get(path("acl", "policy", p.ID), { params: LOCAL }))]);
+/** @param {View} v @param {Role} r @param {import("./acl.js").Read} read */
+async function describe(v, r, read) {
+	const [users, ...policies] = await Promise.all([read(path("acl", "tokens"), { role: r.ID }),
+		...(r.Policies ?? []).map(p => read(path("acl", "policy", p.ID)))]);
 
 	return {
 		summary: r.Description,
@@ -53,7 +53,7 @@ async function describe(v, r) {
 /** @param {View} v */
 export function roles(v) {
 	if (v.rest.length > 0)
-		return aclPage(v, KIND, (/** @type {Role} */ r) => describe(v, r));
+		return aclPage(v, KIND, (/** @type {Role} */ r, read) => describe(v, r, read));
 	return aclList(v, KIND, () => editRole(v, null),
 		(/** @type {Role} */ r) => [r.Name, r.Description, r.ID, ...(r.Policies ?? []).map(p => p.Name), ...identities(r)].join(" "), [
 			{ name: "Description", cell: r => r.Description },

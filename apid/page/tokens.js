@@ -86,7 +86,7 @@ const describe = async (v, t, signal) => ({
 /** @param {View} v */
 export function tokens(v) {
 	if (v.rest.length > 0)
-		return aclPage(v, KIND, (/** @type {Token} */ t, signal) => describe(v, t, signal));
+		return aclPage(v, KIND, (/** @type {Token} */ t, read, signal) => describe(v, t, signal));
 	return aclList(v, KIND, () => editToken(v, null), (/** @type {Token} */ t) => [t.Description, t.AccessorID,
 		...(t.Policies ?? []).map(p => p.Name), ...(t.Roles ?? []).map(r => "role " + r.Name), ...identities(t)].join(" "), [
 		{ name: "Accessor ID", cell: t => code(t.AccessorID.slice(0, 8)) },

@@ -149,6 +149,12 @@ def roles():
     shows("an explanation follows the policy", "Denied: no rule matches")
     go("policies/" + policy["ID"])
     shows("a policy lists its roles and their tokens", "Linked roles\nteam", "roles\nmember")
+    api("PUT", "acl/token", {"Description": "newcomer", "Roles": [{"Name": "team"}]})
+    shows("and a token that gets the role later", "newcomer")
+    go("roles/" + role["ID"])
+    appears("This policy has no rules")
+    api("PUT", "acl/policy/" + policy["ID"], policy)
+    shows("a role follows the rules of its policy", policy["Rules"])
     for what, typed in ("keeps a description's lines", None), ("can add one", "\nthird"):
         go("policies/" + policy["ID"])
         press("Edit")
@@ -179,7 +185,8 @@ def lose_next_write(fate):
     """Replaces the next PUT.  In the JavaScript of fate, send() passes it to the agent."""
     b.js("""const original = fetch;
         window.fetch = async (url, options) => {
-          const send = () => original(url, options), lost = new TypeError("Failed to fetch");
+          const send = (changes = {}) => original(url, { ...options, ...changes });
+          const lost = new TypeError("Failed to fetch");
           if (options?.method !== "PUT")
             return send();
           window.fetch = original;
@@ -200,7 +207,7 @@ def lost_responses():
     press("Save")
     shows("a save with an unknown result says so", "may or may not")
     told.told("Not saved" not in text(), "and does not deny it", text())
-    b.js("return deliver().then(() => null)")
+    b.js("return deliver({ signal: null }).then(() => null)")
     shows("until the write arrives", "Saved.")
 
 
