@@ -11,10 +11,11 @@ import { reader } from "./rows.js";
 
 const PAUSE_MS = 1000;		/* after an error, doubled up to the next */
 const PAUSE_MAX_MS = 4000;
+const REJECTED_MAX_MS = 15000;	/* the same after a status 4xx, which is no outage */
 const READS_MAX = 4;		/* at a time */
 const WAIT_MS = 60000;		/* of a blocking query */
-const PROBE_MS = 3000, READ_MS = 30000, WRITE_MS = 60000;	/* time limits until a response begins */
-const BODY_MS = 120000;		/* and for the rest of it */
+const PROBE_MS = 3000, READ_MS = 30000, WRITE_MS = 60000;	/* time limits; see fetchWithin() */
+const SLOW_BODY_MS = 500;	/* a body that takes longer may delay other responses */
 export const HIDDEN_MS = 10000;	/* between two polls of a hidden tab */
 const BAD_NAME = "The UI cannot use this name, because the HTTP API does not accept it in a URL.";
 const GAP_MS = 1000;		/* between two changes that are shown */
@@ -26,6 +27,7 @@ let token = null;		/* of access control: nowhere else than here */
 let onRefusal = () => {};
 let instead = null;		/* who answers while no server leads */
 let turn = new AbortController();	/* aborted by restartReads() */
+let congested = 0;		/* when a part of a slow body last arrived */
 let reads = 0;			/* that have a connection */
 const queue = [];		/* wakes the others */
 
@@ -163,14 +165,36 @@ const isPartial = ({ headers }) => headers.has("X-Consul-Results-Filtered-By-ACL
 const parseTotals = header => header === null ? null :
 	Object.fromEntries(header.split(", ").map(pair => pair.split("=")).map(([name, n]) => [name, Number(n)]));
 
+/* Like response.text(), but keeps `congested` up to date. */
+async function readBody(response) {
+	const began = performance.now(), parts = response.body?.getReader(), decoder = new TextDecoder();
+	let text = "";
+
+	for (let part; (part = (await parts?.read())?.value) !== undefined;) {
+		text += decoder.decode(part, { stream: true });
+		if (performance.now() - began > SLOW_BODY_MS)
+			congested = performance.now();
+	}
+	return text + decoder.decode();
+}
+
 /*
- * Returns the response, or throws if none begins within ms.  `restart` aborts only
- * that wait, so that a large response on a slow link is not loaded over and over.
+ * Returns the response, or throws if it does not begin within ms, or end within as many
+ * more.  The time starts again while any slow body arrives, because a full link is no
+ * outage.  `restart` aborts only the first wait, so that such a body is loaded once.
  */
 async function fetchWithin(ms, address, { signal, restart, ...options }) {
 	const request = new AbortController(), abort = () => request.abort();
-	let timer = setTimeout(abort, ms);
+	let timer = setTimeout(expire, ms);
 
+	function expire() {
+		const left = congested + ms - performance.now();
+
+		if (left > 0)
+			timer = setTimeout(expire, left);
+		else
+			abort();
+	}
 	for (const s of [signal, restart]) {
 		s?.addEventListener("abort", abort, { signal: request.signal });
 		if (s?.aborted)
@@ -182,8 +206,8 @@ async function fetchWithin(ms, address, { signal, restart, ...options }) {
 
 		restart?.removeEventListener("abort", abort);
 		clearTimeout(timer);
-		timer = setTimeout(abort, BODY_MS);
-		return { url: r.url, ok: r.ok, status: r.status, type: r.type, headers: r.headers, text: await r.text() };
+		timer = setTimeout(expire, ms);
+		return { url: r.url, ok: r.ok, status: r.status, type: r.type, headers: r.headers, text: await readBody(r) };
 	} catch (error) {
 		throw signal?.aborted ? error : new Error("The agent did not respond.");
 	} finally {
@@ -329,16 +353,17 @@ function either(a, b) {
 
 /*
  * Calls fn(data, partial, totals) with the first answer and each that differs.  every: ms
- * between two questions, for what has no index, or where others wait already.  aside: the
- * view does without it where the token may not see it, or the servers do not have it.
+ * between two questions, for what has no index, or where others wait already.  It can be a
+ * function of the answer's length.  aside: the view does without it where the token may
+ * not see it, or the servers do not have it.
  * failed(error) is called for errors that leave the caller without data.
  *
  * A blocking query's duration includes its wait, and so hides the server's work.
  * While the data keeps changing, the requests therefore do not block.
  */
 /**
- * @typedef {{ signal: AbortSignal, params?: object, every?: number, accept?: number[], aside?: boolean,
- *     failed?: (error: Error) => void }} FollowOptions
+ * @typedef {{ signal: AbortSignal, params?: object, every?: number | ((length: number) => number),
+ *     accept?: number[], aside?: boolean, failed?: (error: Error) => void }} FollowOptions
  * @param {string} where
  * @param {(data: any, partial: boolean, totals: Totals | null) => unknown} fn
  * @param {FollowOptions} options
@@ -376,11 +401,15 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 			if (["text", "partial", "totals"].some(k => a[k] !== last?.[k]))
 				data = await parse(a.text);
 		} catch (e) {
+			index = 0;
+			/* A proxy may end a blocking query early, so the next request decides. */
+			if (blocks)
+				continue;
 			if (!signal.aborted && !restart.aborted)
 				fail(e);
-			await rest(document.hidden ? HIDDEN_MS : wait, signal, restart);
-			wait = Math.min(wait * 2, PAUSE_MAX_MS);
-			index = 0;
+			wait = Math.min(wait, e.status < 500 ? REJECTED_MAX_MS : PAUSE_MAX_MS);
+			await rest(Math.max(wait, document.hidden ? HIDDEN_MS : 0), signal, restart);
+			wait *= 2;
 			continue;
 		}
 		if (signal.aborted)
@@ -401,7 +430,8 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 		}
 		if (!blocks)
 			work = came - asked;
-		const now = performance.now(), gap = every || (index === 0 ? PAUSE_MS : repeated ? 0 : GAP_MS - (now - asked));
+		const now = performance.now(), interval = typeof every === "function" ? every(a.text.length) : every;
+		const gap = interval || (index === 0 ? PAUSE_MS : repeated ? 0 : GAP_MS - (now - asked));
 
 		await rest(Math.max(gap, document.hidden ? HIDDEN_MS : 0, pace(Math.min(work, came - asked) + now - came)), signal, restart);
 	}

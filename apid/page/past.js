@@ -76,8 +76,8 @@ export function since(check) {
 	/* A restore changes a state without a row. */
 	const recorded = row?.To === want.To ? Date.parse(row.Time) : 0;
 
-	/* The history stands still during an outage. */
-	return isCurrent() ? recorded : Math.max(recorded, ...(runOf(check)?.Changes ?? []).map(c => Date.parse(c.At)));
+	/* The history stands still during an outage.  It can be disabled, and Consul's servers have none. */
+	return isCurrent() && changed.size > 0 ? recorded : Math.max(recorded, ...(runOf(check)?.Changes ?? []).map(c => Date.parse(c.At)));
 }
 
 export function showSince(at) {

@@ -9,6 +9,7 @@ import { withoutSidecars } from "./sidecars.js";
 import { filteredList, heading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;		/* a browser has too few connections for blocking queries */
+const BYTES_PER_MS = 10;	/* a long list is read so much less often */
 const TYPING_MS = 300;
 const SERVICES_MAX = 10;	/* whose instances are read */
 const PART_MIN = 3;		/* a shorter text must be a whole ID or address */
@@ -117,7 +118,7 @@ export function search(v) {
 	let instances = new AbortController(), timer = 0;
 
 	v.main.append(heading({ title: "Search",
-		summary: "Find a service by its name or tag, a node or an instance by its name, ID or address, or a key by its name." }), problems);
+		summary: "Find a service by its name or tag, a node by its name or address, an instance by its ID or address, or a key by its name." }), problems);
 	const rows = filteredList(v, {
 		noun: "name",
 		key: (/** @type {Result} */ r) => r.href + r.kind,
@@ -145,7 +146,7 @@ export function search(v) {
 		errors.delete(what);
 		fn(data);
 		draw();
-	}, { signal, params: { ...params, stale: "" }, every: POLL_MS, aside: true, failed(error) {
+	}, { signal, params: { ...params, stale: "" }, every: length => Math.max(POLL_MS, length / BYTES_PER_MS), aside: true, failed(error) {
 		errors.set(what, error.message);
 		draw();
 	} });

@@ -7,13 +7,14 @@
  * keeps data beyond a view to discard it.
  */
 import { currentToken, follow, get, hasToken, here, known, meet, path, useToken, watchRefusals } from "./api.js";
-import { el } from "./dom.js";
+import { el, put, time } from "./dom.js";
 import { notice } from "./widgets.js";
 
 /* One proxy can offer several clusters, which must not get each other's token. */
 const STORAGE_KEY = "disco-token:" + new URL(".", location.href).pathname;
 
 const VALID_MS = 3000;		/* between two checks that the token still exists */
+const EXPIRY_MS = 600000;	/* the user is warned so long before the token expires */
 
 const keep = document.getElementById("keep");
 const button = document.getElementById("token");
@@ -21,6 +22,7 @@ const login = document.getElementById("login");
 const secret = document.getElementById("secret");
 const why = document.getElementById("login-why");
 const main = document.getElementById("main");
+const expiry = el("p", { id: "expiry", class: "notice warn", role: "status" });
 let kept = false;		/* sessionStorage has the token */
 let declined = false;		/* do not ask again by ourselves */
 let asking = false;		/* the dialog has no outcome yet */
@@ -51,21 +53,34 @@ export function restoreToken() {
 	keep.checked = kept = hasToken();
 }
 
+/* Shows a warning if the token expires soon.  at is undefined if it never does, or has ended. */
+function warnOfExpiry(at) {
+	if (at === undefined || Date.parse(at) - Date.now() > EXPIRY_MS)
+		return expiry.remove();
+	if (expiry.isConnected)
+		return;
+	put(expiry, "Your token expires at ", time(at), ". Save or copy your changes, because the page then discards them.");
+	document.getElementById("notices").append(expiry);
+}
+
 /* The button shows a name that is not secret.  Calls onEnd(text) when the token is deleted or expires. */
 function watchValidity(signal, onEnd) {
-	let valid = false;
+	const timer = setInterval(() => warnOfExpiry(valid?.ExpirationTime), VALID_MS);
+	let valid = null;		/* the token, while it exists */
 
+	signal.addEventListener("abort", () => clearInterval(timer));
+	expiry.remove();
 	button.textContent = hasToken() ? "Token: unknown" : "No token";
 	if (hasToken())
 		follow(path("acl", "token", "self"), self => {
-			valid = true;
+			valid = self ?? {};
 			button.textContent = "Token: " + (self?.Description || self?.AccessorID.slice(0, 8) || "unknown");
 		}, { signal, params: { dc: "" }, every: VALID_MS, aside: true, failed(error) {
 			if (error.status !== 403 || !valid)
 				return;
-			valid = false;
+			valid = null;
 			button.textContent = "Token: unknown";
-			onEnd("Your token has expired or was deleted.");
+			onEnd("Your token has expired or was deleted. The page has discarded any unsaved text.");
 		} });
 }
 
@@ -147,8 +162,12 @@ export function watchToken(onSelf, restart) {
 		useToken(token);
 		store(keep.checked ? token : null);
 		closeLogin(true);
-		if (same)
+		/* The token may have gained permissions. */
+		if (same) {
+			document.getElementById("refused")?.remove();
+			identify(onSelf);
 			return;
+		}
 		begin();
 		if (!forAction)
 			discard();
@@ -158,7 +177,7 @@ export function watchToken(onSelf, restart) {
 		if (shown)
 			restart();
 		note(text);
-		if (!declined)
+		if (!declined && !asking)
 			askForToken(text);
 	});
 	/* An action must not continue in another view, whose datacenter may differ. */
