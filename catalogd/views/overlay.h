@@ -4,7 +4,8 @@
  * It does what a leader would do to the catalog: the services of a member that
  * failed are critical, those of one that left are gone, and one that came is
  * there.  A node that gossip never had is somebody else's, and stays as it is.
- * An instance is what the note of its agent says (said.h).
+ * An instance is what the note of its agent says (said.h), unless the servers
+ * have drained it by a request that the agent has not taken.
  *
  * While servers have a leader, a note holds until they say something new of its
  * instance.  Then it is overtaken, for theirs may be the later word.

@@ -608,6 +608,30 @@ START_TEST(note_holds_until_servers_say_something_new_of_its_instance)
 }
 END_TEST
 
+START_TEST(note_from_before_a_requested_maintenance_never_counts)
+{
+	struct indexed_check_service_nodes	 a = { 0 };
+	struct health_check			*request;
+	struct bench				 b;
+
+	begin_passing(&b);
+	request = VEC_ADD(&bench_instance(&a, "n1", "critical")->checks);
+	str_set(&request->check_id, "_maintenance_request:web1");
+	str_set(&request->status, "passing");
+	bench_instance(&a, "n2", "passing");
+	a.index = b.now;
+	views_run(b.vs, b.now += 1000);
+	bench_list(&b, &a);
+	say(&b, "n1", "web1", 80, VIEW_PASSING);
+	ck_assert_uint_eq(health_of_n1(&b), VIEW_CRITICAL);
+	/* The agent's confirmation can arrive before the note's withdrawal. */
+	servers_say(&b, "critical", "passing");
+	ck_assert_uint_eq(health_of_n1(&b), VIEW_CRITICAL);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
 START_TEST(server_that_is_back_overtakes_a_note_with_its_second_word)
 {
 	struct bench	b;
@@ -949,6 +973,7 @@ UNIT_MAIN("catalogd_overlay",
     service_that_no_server_knows_is_answered_if_dns_may,
     node_that_came_later_has_the_address_of_gossip,
     note_holds_until_servers_say_something_new_of_its_instance,
+    note_from_before_a_requested_maintenance_never_counts,
     server_that_is_back_overtakes_a_note_with_its_second_word,
     first_answer_overrides_all_notes_but_a_live_member_s_failure,
     view_that_comes_back_late_is_not_taken,
