@@ -13,6 +13,8 @@ const PAUSE_MS = 1000;		/* after an error, doubled up to the next */
 const PAUSE_MAX_MS = 4000;
 const REJECTED_MAX_MS = 15000;	/* the same after a status 4xx, which is no outage */
 const READS_MAX = 4;		/* at a time */
+/* The agent answers these itself, so they do not wait behind reads that hang in an outage. */
+const AGENT_ROUTE = /^\/v1\/(agent\/|disco\/(status|checks)$)/;
 const WAIT_MS = 60000;		/* of a blocking query */
 const PROBE_MS = 3000, READ_MS = 30000, WRITE_MS = 60000;	/* time limits; see fetchWithin() */
 const SLOW_BODY_MS = 500;	/* a body that takes longer may delay other responses */
@@ -242,7 +244,7 @@ async function answer(where, { recorded, ...options }) {
 
 	if (made !== undefined)
 		return { text: JSON.stringify(made), index: 0, partial: here.judged, totals: recorded?.totals ?? null, substitute: true };
-	while (reads >= READS_MAX)
+	while (reads >= READS_MAX && !AGENT_ROUTE.test(where))
 		await new Promise(done => queue.push(done));
 	reads++;
 	try {

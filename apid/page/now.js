@@ -112,7 +112,7 @@ function headline(rows) {
 	const failing = [services > 0 && count(services, "service"), nodes > 0 && count(nodes, "node")].filter(Boolean).join(" and ");
 
 	return [failing && failing + (services + nodes === 1 ? " is failing" : " are failing"),
-		down > 0 && count(down, "service has", "services have") + " no healthy instances"].filter(Boolean).join(", and ") ||
+		down > 0 && count(down, "service has", "services have") + " no healthy instances" + (isCurrent() ? "" : " known")].filter(Boolean).join(", and ") ||
 		(!isCurrent() ? "The current health is unknown" :
 			here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing");
 }

@@ -86,6 +86,7 @@ export function pagedList(v, options, { where, params = {}, rows }) {
 
 	v.main.append(more);
 	v.signal.addEventListener("abort", stop);
+	addEventListener("freshness", () => draw?.(), { signal: v.signal });
 	followChecks(v, found => { index = found; draw?.(); });
 	ask();
 	return list.redraw;

@@ -4,6 +4,7 @@
  */
 import { follow, path } from "./api.js";
 import { el, keyOf, state } from "./dom.js";
+import { isCurrent } from "./freshness.js";
 import { ownerOf } from "./sidecars.js";
 
 const POLL_MS = 3000;
@@ -21,6 +22,7 @@ export const overdue = { index: 0 };
  * @property {Record<string, Check[][]>} by For each status, the checks of each instance that has it.
  * @property {number} total
  * @property {boolean} down None of them is usable.
+ * @property {boolean} complete The view is current.  Otherwise instances may be missing.
  */
 
 /**
@@ -102,7 +104,7 @@ function tally(instances) {
 	const found = group(instances, statusOf), statuses = [...found.keys()];
 
 	return { status: worst(statuses), by: Object.fromEntries(STATUSES.map(s => [s, found.get(s) ?? []])),
-		total: instances.length, down: statuses.length > 0 && statuses.every(s => UNUSABLE.includes(s)) };
+		total: instances.length, down: statuses.length > 0 && statuses.every(s => UNUSABLE.includes(s)), complete: isCurrent() };
 }
 
 /**
@@ -160,7 +162,8 @@ export function nodeHealth(index, node) {
 export const share = (t, status, noun = "") => badge(status, t.by[status].length + " of " + t.total + " " + noun);
 
 /** @param {Tally} t @param {string} noun @returns {HTMLElement} */
-export const noneHealthy = (t, noun) => state(t.status === "critical" ? "critical" : "warning", "no healthy " + noun);
+export const noneHealthy = (t, noun) => state(t.status === "critical" ? "critical" : "warning",
+	"no healthy " + noun + (t.complete ? "" : " known"));
 
 /** @param {Tally} t @returns {string[]} The statuses other than passing that an instance has. */
 export const problemsOf = t => STATUSES.filter(s => s !== "passing" && t.by[s].length > 0);

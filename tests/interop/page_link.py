@@ -1,5 +1,7 @@
 """
 Checks the web UI at 127.0.0.1:8500 when its link or its token is in the way.
+
+page_link.py SECRET    a management token
 """
 import sys
 
@@ -8,6 +10,8 @@ import told  # noqa: E402
 from page_audit import audit  # noqa: E402
 from page_user import (api, appears, b, fill, go, no_script_failed, open_key, press,  # noqa: E402
                        shows, text, until, use_token)
+
+MANAGER = sys.argv[1]
 
 
 def intercept(script):
@@ -81,6 +85,31 @@ def no_history():
           "document.querySelector('#critical .since time') !== null")
 
 
+def outage():
+    """The leader's address is unknown, and then the reads that need a server hang."""
+    intercept("""
+        if (route === "status/leader" && !link.over)
+          return new Response("No known servers", { status: 500 });
+        if (route !== "status/leader" && !/^(agent|disco)\\//.test(route))
+          await link.hang""")
+    for view in "now", "services":
+        go(view)
+        shows(view + " does not rule out a healthy instance", "no healthy instances known")
+    b.js("link.over = true")
+    told.within("until the outage is over", lambda: "no healthy instances\n" in text(), text)
+    use_token(MANAGER, "Master")
+    go("members")
+    b.js("""link.asked = [];
+        link.hang = new Promise(done => { link.release = done; });
+        document.dispatchEvent(new Event("visibilitychange"))""")
+    until("two reads that hang", """return ["acl/token/self", "catalog/datacenters"]
+        .every(route => link.times(route).length > 0)""")
+    go("servers")
+    shows("the agent's own data does not wait for the servers", "catalogd")
+    b.js("link.release()")
+    go("now")
+
+
 def token():
     rules = 'key "note" { policy = "write" }'
     policy = api("PUT", "acl/policy", {"Name": "keys", "Rules": rules})
@@ -114,6 +143,7 @@ try:
     proxy()
     many_keys()
     no_history()
+    outage()
     token()
     no_script_failed()
 finally:
