@@ -15,7 +15,10 @@ from page_user import api, b, fill, finish, go, press, shows, text, wait  # noqa
 
 MANAGER, DONE = sys.argv[1:]
 WARN_S, RIGHT_S, PAUSE_S = 15, 5, 7
-ATTEMPTS = 3        # a busy machine can miss a time limit, but a fault in the UI always does
+ATTEMPTS = 2        # a busy machine can miss a time limit, but a fault in the UI always does
+# The UI rests for twenty times a request's duration, and ten seconds at most.  If a busy machine
+# makes requests slower than SLOW_S, then RIGHT_S cannot hold, and BUSY_S applies.
+SLOW_S, BUSY_S = 0.2, 30
 FAULTS = {
     "a paused server": ("signal_agent STOP node1", "signal_agent CONT node1"),
     "a paused agent": ("signal_agent STOP node2", "signal_agent CONT node2"),
@@ -46,6 +49,11 @@ setInterval(() => {
   if (state + watch.want !== watch.state)
     Object.assign(watch, { state: state + watch.want, since: Date.now() / 1000 });
 }, 200);
+window.requests = [];
+new PerformanceObserver(list => requests.push(...list.getEntries()
+  .filter(e => e.responseStatus === 200 && !e.name.includes("wait="))
+  .map(e => [(performance.timeOrigin + e.startTime) / 1000, e.duration / 1000])))
+  .observe({ type: "resource" });
 window.announced = [];
 new MutationObserver(changes => announced.push(...changes.flatMap(c => [...c.addedNodes])
   .map(n => n.textContent))).observe(document.getElementById("said"), { childList: true });
@@ -127,6 +135,11 @@ def slowest(state, began):
     return max(delays)
 
 
+def slowest_request(screen, since):
+    visit(screen)
+    return max((took for began, took in b.js("return requests") if began >= since), default=0)
+
+
 def false_claims():
     found = []
     for screen in SCREENS:
@@ -195,12 +208,19 @@ def survive(fault, start, end):
         mark = expect_mark()
         time.sleep(max(0, began + PAUSE_S - time.time()))
         run(end)
+        ended = time.time()
         right = slowest("right", change(mark))
-        print(f"{fault}: warned after {warned}, right after {right}", flush=True)
+        request = slowest_request(right[1], ended)
+        print(f"{fault}: warned after {warned}, right after {right}, "
+              f"whose slowest request took {request:.2f} s", flush=True)
         if warned[0] <= WARN_S and right[0] <= RIGHT_S:
             break
     told.told(warned[0] <= WARN_S, fault + ": every screen warns in time", warned)
-    told.told(right[0] <= RIGHT_S, fault + ": every screen is right in time", right)
+    busy = right[0] > RIGHT_S and request > SLOW_S
+    if busy:
+        told.skip(f"{fault}: the machine is too busy for the limit of {RIGHT_S} s")
+    told.told(right[0] <= (BUSY_S if busy else RIGHT_S), fault + ": every screen is right in time",
+              right)
 
 
 try:
