@@ -33,6 +33,15 @@ function pendingRequest(checks, id) {
 	return notes === undefined ? undefined : /"Enable":\s*true/.test(notes);
 }
 
+/** @param {Error} error @returns {never} */
+function explainOldServers(error) {
+	/* The API has no status of its own for a method that the servers lack. */
+	if (/rpc: can't find (method|service) /.test(error.message))
+		error.message = "Maintenance on another node needs disco 1.2 on the servers. " +
+			"Open the web UI of that node's agent, or run \"discoctl maint\" on its host.";
+	throw error;
+}
+
 /**
  * @param {string} node @param {string} id The instance, or "" for the node.
  * @param {boolean} enable @param {string} reason @returns {Promise<string>} The message of success.
@@ -43,7 +52,7 @@ async function setMaintenance(node, id, enable, reason) {
 	if (isLocal(node))
 		await send("PUT", id ? path("agent", "service", "maintenance", id) : path("agent", "maintenance"), { params });
 	else
-		await send("PUT", path("disco", "maintenance", node), { params: { ...params, ...id && { service: id } } });
+		await send("PUT", path("disco", "maintenance", node), { params: { ...params, ...id && { service: id } } }).catch(explainOldServers);
 	return "Maintenance of " + (id || node) + (enable ? " has started." : isLocal(node) ? " has ended." : " ends when the agent confirms it.");
 }
 

@@ -262,6 +262,12 @@ def maintenance():
         press("End maintenance", row)
         finish("End maintenance")
         equal("and ends it", on_node2, {})
+    press("Start maintenance")
+    lose_next_write("""return new Response("rpc: can't find method Disco.Maintenance",
+        { status: 500 });""")
+    press("Start maintenance")
+    shows("older servers are named as the cause of a failure", "needs disco 1.2 on the servers")
+    press("Cancel")
     owner = new_token("owner", """service "web" { policy = "write" }
         node_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }""")
     use_token(owner["SecretID"], "owner")
