@@ -199,8 +199,8 @@ def mesh(part: int) -> Scenario:
     yield Step("INTENTION", "A destination gets its 4,096th intention",
                "PUT connect/intentions/exact?source=last&destination=web", {"Action": "deny"})
     yield Step("VIRTUAL", "100,000 services get virtual addresses", "PUT catalog/register",
-               {**BIG, "Service": {"Service": "proxy", "Kind": "connect-proxy", "Port": 1, "Proxy": {
-                   "DestinationServiceName": "web", "Mode": "transparent"}}},
+               {**BIG, "Service": {"Service": "proxy", "Kind": "connect-proxy", "Port": 1,
+                "Proxy": {"DestinationServiceName": "web", "Mode": "transparent"}}},
                lambda: b"consul-virtual" in request("GET catalog/service/s" + "0" * 12)[0])
 
 

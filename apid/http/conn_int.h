@@ -24,7 +24,6 @@ enum conn_phase {
 
 struct conn {
 	struct apid		*apid;
-	int			 fd;
 	struct listener		*listener;
 	struct https_handshake	*handshake;	/* NULL without TLS */
 	struct request		*r;		/* current request, or NULL */
@@ -32,6 +31,7 @@ struct conn {
 	size_t			 uri_len;	/* before it was decoded */
 	char			*query;		/* in its head, or NULL */
 	struct peer		*peer;		/* NULL on the Unix socket */
+	int			 fd;
 	char			 query_first;	/* see hide_query() */
 	bool			 apart;		/* The peer is in tls_peers. */
 	struct limit_share	 origin;	/* in the server's limit */

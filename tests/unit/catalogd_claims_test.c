@@ -112,9 +112,9 @@ struct write {
 	enum verb	 verb;
 	int		 token, mark;
 	int		 node, id;
-	bool		 updates_node;		/* even if it exists */
 	int		 service, name;		/* The service can be NONE. */
 	int		 check, of;		/* and so can these */
+	bool		 updates_node;		/* even if it exists */
 	bool		 upper;			/* the case of the IDs */
 };
 

@@ -65,11 +65,11 @@ struct server_call {
 	size_t			 len;
 	void			*req;		/* decoded for a run, or NULL */
 	struct query_head	 head;		/* its common fields */
+	struct read_note	 note;		/* for the table of readers */
 	bool			 relayed;	/* from another server */
 	bool			 from_dc;	/* from another datacenter */
 	bool			 from_api;	/* from this node's apid */
 	bool			 lean;		/* omit unset fields in reply */
-	struct read_note	 note;		/* for the table of readers */
 
 	/* Authorization. */
 	bool			 admin;		/* the caller needs no token */
