@@ -6,7 +6,9 @@ STATIC_ARCH = $(firstword $(ARCH) $(NATIVE_ARCH))
 STATIC	 = $(BUILD)/static/$(STATIC_ARCH)
 STATIC_LIBS = build/static-libs/$(STATIC_ARCH)
 STATIC_CC = $(STATIC_LIBS)/cc
-TOOL	 = $$($(STATIC_CC) -dumpmachine)
+# The binutils must be those of the compiler that made the objects.  An older linker
+# can rewrite a newer assembler's instructions into wrong ones, without any error.
+tool	 = $$(command -v $$($(CC) -print-prog-name=$(1)))
 
 # Debian's releases differ in the names of some archives, and in the need for zstd.
 archives = $(wildcard $(patsubst %,$(STATIC_LIBS)/root/usr/lib/*/lib%.a,$(1)))
@@ -44,8 +46,8 @@ static: static-libs
 $(STATIC)/%.o: $(BUILD)/lib%.a $(foreach p,$(PROGRAMS),$(BUILD)/$(p)/$(p).o) mk/static.mk
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(TOOL)-ld -r -o $@.tmp $(BUILD)/$*/$*.o $<
-	$(TOOL)-objcopy --redefine-sym main=$*_main --keep-global-symbol $*_main $@.tmp $@
+	$(call tool,ld) -r -o $@.tmp $(BUILD)/$*/$*.o $<
+	$(call tool,objcopy) --redefine-sym main=$*_main --keep-global-symbol $*_main $@.tmp $@
 	rm $@.tmp
 
 $(STATIC)/libraries.c: $(STATIC_LIBS)/versions
@@ -58,18 +60,18 @@ $(STATIC)/libraries.c: $(STATIC_LIBS)/versions
 $(STATIC)/all.o: $(BUILD)/disco/disco.o $(PROGRAMS:%=$(STATIC)/%.o) $(BUILD)/libcommon.a \
     $(call archives,microhttpd gnutls)
 	$(call say,LD,$@)
-	$(TOOL)-ld -r -o $@.tmp $^
-	$(TOOL)-objcopy --keep-global-symbol main $@.tmp $@
+	$(call tool,ld) -r -o $@.tmp $^
+	$(call tool,objcopy) --keep-global-symbol main $@.tmp $@
 	rm $@.tmp
 
 # disco.debug has the symbols, with which mk/backtrace reads a crash report.
 $(STATIC)/disco: $(STATIC)/all.o $(STATIC)/libraries.c $(ARCHIVES)
 	$(call say,LD,$@)
 	$(STATIC_CC) $(STATIC_LDFLAGS_$(STATIC_ARCH)) -Wl,-z,relro,-z,now,--gc-sections,--build-id \
-	    -o $@.tmp $(STATIC)/all.o $(STATIC)/libraries.c \
+	    -B$$(dirname $(call tool,ld)) -o $@.tmp $(STATIC)/all.o $(STATIC)/libraries.c \
 	    -Wl,--start-group $(ARCHIVES) -lresolv -lm -latomic -Wl,--end-group
-	$(TOOL)-objcopy --only-keep-debug $@.tmp $@.debug
-	$(if $(STRIP),$(TOOL)-strip $@.tmp)
+	$(call tool,objcopy) --only-keep-debug $@.tmp $@.debug
+	$(if $(STRIP),$(call tool,strip) $@.tmp)
 	mv $@.tmp $@
 
 $(STATIC)/licenses/NOTICE: mk/static-notice $(STATIC_LIBS)/versions LICENSE
