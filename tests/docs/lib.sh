@@ -228,7 +228,7 @@ show_journals() {
 	local n
 	for n in $MACHINES; do
 		say "--- $n"
-		in_machine "$n" journalctl -q -u disco -n "${LOGLINES:-15}" -o cat 2>&1 |
+		in_machine "$n" journalctl -q -u disco -u consul -n "${LOGLINES:-15}" -o cat 2>&1 |
 		    cut -c 1-300 | sed 's/^/#   /'
 	done
 }
