@@ -38,8 +38,13 @@ PEERS=$PWD/build/peers
 [ ! -x "$PEERS/bullseye/usr/bin/consul" ] || : "${CONSUL=$PEERS/bullseye/usr/bin/consul}"
 [ ! -x "$PEERS/bullseye/usr/bin/prometheus" ] || : "${PROMETHEUS=$PEERS/bullseye/usr/bin/prometheus}"
 export CONSUL PROMETHEUS
-# What mk/deps installs comes before what else the machine has of that name.
-PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/usr/bin:$PEERS/unpacked/sbin:$PATH
+T=$(mktemp -d "${TMPDIR:-/tmp}/disco-test.XXXXXX")
+chmod 755 "$T"
+# What mk/deps installs comes before what else the machine has of that name.  Only the
+# compiler, which has made the build's objects, and Node.js remain the caller's.
+mkdir -m 755 "$T/.toolchain"
+type -P cc gcc node npm | xargs -r -d '\n' ln -st "$T/.toolchain"
+PATH=$PWD/tests/bin:$T/.toolchain:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/usr/bin:$PEERS/unpacked/sbin:$PATH
 # No test may contact a real cloud, so every endpoint of discocloud is on loopback.
 # net/cloud-providers compares this list with discocloud/endpoint.def, and
 # unit/discocloud_endpoint checks that these variables override the clouds' own settings.
@@ -50,8 +55,6 @@ done
 # The caller's own cloud credentials and URLs must not reach a test either.
 unset endpoint "${!AWS_@}" "${!ECS_@}" "${!ARM_@}" "${!AZURE_@}" "${!GOOGLE_@}" "${!KUBERNETES_@}" \
     "${!LINODE_@}" "${!GCE_@}"
-T=$(mktemp -d "${TMPDIR:-/tmp}/disco-test.XXXXXX")
-chmod 755 "$T"
 export DISCO_CLOUD_K8S_ACCOUNT=$T/serviceaccount DISCO_CLOUD_HOME=$T/cloud-home
 TAG=d$$
 NODES=
