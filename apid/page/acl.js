@@ -1,14 +1,14 @@
 /*
  * What the views of tokens, policies, roles and intentions share, and "acl explain".
  */
-import { follow, get, here, isHome, known, path, send, watch } from "./api.js";
+import { follow, get, here, isHome, known, path, request, send, watch } from "./api.js";
 import { actionDialog, failure, infoDialog } from "./dialog.js";
 import { compare, el, hash, put } from "./dom.js";
 import { guard } from "./permissions.js";
 import { button, code, emptyState, field, filteredList, heading, input, loading, notice, select, textarea } from "./widgets.js";
 
-/** The API writes tokens and policies in the agent's datacenter, so they are read there too. */
-export const LOCAL = { dc: "" };
+/** Tokens, policies and roles belong to the agent's datacenter, whichever one the user has selected. */
+const LOCAL = { dc: "" };
 
 const POLL_MS = 3000;
 const PERMISSIONS = ["key", "service", "node", "intention", "session", "agent", "event", "query", "operator", "keyring", "acl"]
@@ -196,6 +196,12 @@ export async function readUnchanged(where, index) {
 		throw new Error("Not saved: another client changed this while you were editing. Copy your text, cancel, and edit again.");
 	return current;
 }
+
+/**
+ * Creates or updates a token, policy or role.
+ * @param {string} where @param {object} object @returns {ReturnType<typeof request>}
+ */
+export const store = (where, object) => request("PUT", where, { params: LOCAL, body: JSON.stringify(object) });
 
 /**
  * Returns a form that puts a question to the API, and keeps the verdict current until the user

@@ -1,8 +1,8 @@
 /*
  * ACL policies and their rules.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, links, readUnchanged } from "./acl.js";
-import { path, request } from "./api.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, links, readUnchanged, store } from "./acl.js";
+import { path } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
 import { linkedTokens } from "./tokens.js";
@@ -37,8 +37,7 @@ function editPolicy(policy) {
 		async run() {
 			const where = policy === null ? path("acl", "policy") : path("acl", "policy", policy.ID);
 			const current = policy === null ? {} : await readUnchanged(where, policy.ModifyIndex);
-			const response = await request("PUT", where,
-				{ body: JSON.stringify({ ...current, Name: name.value, Description: description.value(), Rules: rules.value }) });
+			const response = await store(where, { ...current, Name: name.value, Description: description.value(), Rules: rules.value });
 			const warning = response.headers.get("X-Disco-Warning");
 
 			if (warning !== null)

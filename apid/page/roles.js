@@ -1,8 +1,8 @@
 /*
  * ACL roles, and what they grant.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, readUnchanged } from "./acl.js";
-import { path, send } from "./api.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, readUnchanged, store } from "./acl.js";
+import { path } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
 import { linkedTokens } from "./tokens.js";
@@ -29,7 +29,7 @@ async function editRole(v, role) {
 				const where = role === null ? path("acl", "role") : path("acl", "role", role.ID);
 				const current = role === null ? {} : await readUnchanged(where, role.ModifyIndex);
 
-				await send("PUT", where, { body: JSON.stringify({ ...current, Name: name.value, Description: description.value(), Policies: policies.chosen() }) });
+				await store(where, { ...current, Name: name.value, Description: description.value(), Policies: policies.chosen() });
 				return (role === null ? "Created " : "Saved ") + name.value + ".";
 			},
 		});

@@ -1,8 +1,8 @@
 /*
  * ACL tokens.  A secret is shown once, when its token is created.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, explainForm, identities, linkChoice, links, readUnchanged } from "./acl.js";
-import { path, send } from "./api.js";
+import { aclList, aclPage, deleteButton, descriptionField, editButton, explainForm, identities, linkChoice, links, readUnchanged, store } from "./acl.js";
+import { path } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags, time } from "./dom.js";
 import { code, facts, field, input } from "./widgets.js";
@@ -60,13 +60,14 @@ async function editToken(v, token) {
 			const changes = { Description: description.value(), Policies: policies.chosen(), Roles: roles.chosen() };
 
 			if (token === null) {
-				showSecret(await send("PUT", path("acl", "token"),
-					{ body: JSON.stringify({ ...changes, ExpirationTTL: ttl.value.trim() || undefined }) }));
+				const created = await store(path("acl", "token"), { ...changes, ExpirationTTL: ttl.value.trim() || undefined });
+
+				showSecret(JSON.parse(created.text));
 				return "Created the token.";
 			}
 			const where = path("acl", "token", token.AccessorID);
 
-			await send("PUT", where, { body: JSON.stringify({ ...await readUnchanged(where, token.ModifyIndex), ...changes, SecretID: undefined }) });
+			await store(where, { ...await readUnchanged(where, token.ModifyIndex), ...changes, SecretID: undefined });
 			return "Saved the token.";
 		},
 	});

@@ -348,6 +348,25 @@ def tokens(policy):
     told.told(secret not in str(api("GET", "acl/tokens")), "a token is deleted")
 
 
+def acls_of_this_datacenter():
+    """The selected datacenter does not exist, so a write that goes there fails."""
+    for noun, plural, field in (("policy", "policies", "name"), ("role", "roles", "name"),
+                                ("token", "tokens", "description")):
+        go(plural + "?dc=elsewhere")
+        press("New " + noun)
+        fill(field, "created-" + noun)
+        finish("Create")
+        if noun == "token":
+            press("Close")
+        press("created-" + noun)
+        press("Edit")
+        fill(field, "edited-" + noun)
+        finish("Save")
+        told.told("edited-" + noun in str(api("GET", "acl/" + plural)),
+                  f"a {noun} is written in the agent's datacenter, whichever is selected")
+    go("nodes?dc=")
+
+
 def intentions():
     def stored():
         return {x["SourceName"]: x["Action"] for x in api("GET", "connect/intentions")}
@@ -592,6 +611,7 @@ try:
     history()
     folder_rollback()
     tokens(policies())
+    acls_of_this_datacenter()
     intentions()
     catalog()
     register_mesh()
