@@ -12,6 +12,7 @@
 #include "catalogd/store/store_security.h"
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"
+#include "common/types/names.h"
 #include "common/types/phase.h"
 
 /* The name of the row in SECURITY_CLUSTER. */
@@ -48,6 +49,31 @@ root_is_exposed(const struct server *srv, const struct rekey_row *row)
 	return exposed;
 }
 
+struct absence_search {
+	const struct server	*srv;
+	bool			 found;
+};
+
+static bool
+note_absence(const struct node *n, void *arg)
+{
+	struct absence_search	*search = arg;
+
+	search->found = member_find(search->srv, n->node) == NULL &&
+	    store_check(search->srv->store, n->node, SERF_HEALTH) != NULL;
+	return !search->found;
+}
+
+/* After a restart, only the catalog knows the agents until gossip has joined. */
+static bool
+lists_all_agents(const struct server *srv)
+{
+	struct absence_search	search = { srv, false };
+
+	store_each_node(srv->store, note_absence, &search);
+	return srv->members_known && !search.found;
+}
+
 /*
  * A node that is down would be locked out, and one in an earlier phase would
  * show the new gossip key to callers without a token.
@@ -65,7 +91,7 @@ all_nodes_closed(const struct server *srv, uint64_t order)
 		    &row->m, TAG_SECURE), NULL, 10) != order)
 			return false;
 	}
-	return srv->members_known;
+	return lists_all_agents(srv);
 }
 
 void
