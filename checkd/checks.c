@@ -452,6 +452,8 @@ apply_result(struct check *c, const char *status, const char *output,
 	if (status != NULL) {
 		count(c, status);
 		reached = threshold_count(&c->threshold, status);
+		fast_review_hint(&c->fast,
+		    c->last.hint == HINT_DOWN && strcmp(status, critical) != 0);
 	}
 	if (reached != NULL)
 		report(c, reached, output);

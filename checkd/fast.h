@@ -25,6 +25,8 @@ struct fast {
 	bool		enabled, critical, retrying;
 	bool		refused;	/* its last connection */
 	bool		changed;	/* its listener, since a run began */
+	bool		unsteady;	/* its listener, since a regular run */
+	bool		suspended;	/* see fast_review_hint() */
 };
 
 /* These two return true if the check should run at once. */
@@ -34,6 +36,15 @@ bool fast_listener_changed(struct fast *, uint64_t now);
 void fast_run_began(struct fast *);
 /* Records that the run's first connection was accepted or refused. */
 void fast_connected(struct fast *, bool refused, uint64_t now);
+/*
+ * Call this after each regular run, before fast_run_ended().  `refuted` means
+ * that the run has succeeded although the hint was "down".
+ *
+ * A server such as "nc -l" closes its port after each connection, and so looks
+ * like a crash loop.  A refuted hint in a crash loop therefore suspends the
+ * extra runs, until one listener lasts from a regular run to the next.
+ */
+void fast_review_hint(struct fast *, bool refuted);
 /* Returns the time of an extra run, or FAST_NEVER. */
 uint64_t fast_run_ended(struct fast *, enum fast_result, uint64_t now);
 

@@ -109,9 +109,45 @@ START_TEST(only_two_brief_spells_in_a_row_delay_a_return)
 }
 END_TEST
 
+static uint64_t
+regular_success(struct fast *f, bool refuted, uint64_t now)
+{
+	fast_run_began(f);
+	fast_connected(f, false, now);
+	fast_review_hint(f, refuted);
+	return fast_run_ended(f, FAST_SUCCEEDED, now);
+}
+
+START_TEST(port_that_closes_after_each_run_gets_no_hints)
+{
+	struct fast	f = new_check();
+	uint64_t	now;
+
+	/* Outside a crash loop, a refuted hint has no effect. */
+	(void)regular_success(&f, true, 0);
+	for (now = 0; fast_listener_changed(&f, now + 200); now += 1000) {
+		(void)run(&f, true, FAST_FAILED, now + 200);
+		if (!fast_listener_changed(&f, now + 1000))
+			break;
+		(void)run(&f, false, FAST_SUCCEEDED, now + 1000);
+	}
+	ck_assert_uint_eq(now, 1000);
+	for (now = 10000; now < 100000; now += 10000) {
+		ck_assert_uint_eq(regular_success(&f, now == 10000, now),
+		    FAST_NEVER);
+		ck_assert(!fast_listener_changed(&f, now + 200));
+		ck_assert(!fast_listener_changed(&f, now + 1000));
+	}
+	(void)regular_success(&f, false, now);
+	(void)regular_success(&f, false, now + 10000);
+	ck_assert(fast_listener_changed(&f, now + 15000));
+}
+END_TEST
+
 UNIT_MAIN("checkd_fast",
     thresholds_and_other_kinds_get_no_extra_run,
     retries_back_off_and_end_after_a_minute,
     timeout_or_success_ends_the_retries,
     changes_during_a_run_cause_one_more,
-    only_two_brief_spells_in_a_row_delay_a_return)
+    only_two_brief_spells_in_a_row_delay_a_return,
+    port_that_closes_after_each_run_gets_no_hints)
