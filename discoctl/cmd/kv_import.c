@@ -212,13 +212,39 @@ rollback_index(struct ctl *c)
 	if (!str_empty(c->target.datacenter))
 		add_param(&path, "dc", c->target.datacenter);
 	add_param(&path, "consistent", "");
-	/* Consul 1.8, which has no rollback, does not report its ACLs. */
-	if (request(c, "GET", path, NULL, NULL, &a) == 0 &&
-	    a.acls != ACLS_UNKNOWN)
+	if (request(c, "GET", path, NULL, NULL, &a) == 0)
 		index = a.index;
 	answer_free(&a);
 	free(path);
 	return index;
+}
+
+/* Returns false if the agent reports that a rollback would restore nothing. */
+static bool
+may_roll_back(struct ctl *c, const char *folder, unsigned long long index)
+{
+	const struct json	*keys;
+	struct answer		 plan;
+	struct wbuf		 w;
+	char			*path;
+	bool			 may;
+
+	wb_init(&w, 0);
+	wb_str(&w, "/v1/disco/kv/rollback/");
+	wb_escaped(&w, folder, ":/");
+	wb_printf(&w, "?recurse&consistent&index=%llu", index);
+	path = wb_detach_str(&w);
+	if (!str_empty(c->target.datacenter))
+		add_param(&path, "dc", c->target.datacenter);
+	may = request_any(c, "GET", path, NULL, NULL, &plan) == -1 ||
+	    plan.status >= 500;
+	keys = json_get(plan.json, "Keys");
+	for (const struct json *j = keys != NULL ? keys->child : NULL;
+	    j != NULL && !may; j = j->next)
+		may = !str_equal(text_of(j, "Action"), "skip");
+	answer_free(&plan);
+	free(path);
+	return may;
 }
 
 static void
@@ -234,12 +260,13 @@ print_undo(struct ctl *c, const struct key_txn *t, unsigned long long index)
 			len--;
 	folder = xstrndup(first, len);
 	fflush(stdout);
-	fprintf(stderr, installation_format("The import was split. If the keys "
-	    "have history, restore their previous values with \"discoctl kv "
-	    "rollback -recurse -index=%llu%s%s %s\".\n"), index,
-	    str_empty(dc) ? "" : " -datacenter=",
-	    str_empty(dc) ? "" : shell_word(dc).text,
-	    shell_operands(str_or(folder, "/"), NULL).text);
+	if (may_roll_back(c, folder, index))
+		fprintf(stderr, installation_format("The import was split. If "
+		    "the keys have history, restore their previous values with "
+		    "\"discoctl kv rollback -recurse -index=%llu%s%s %s\".\n"),
+		    index, str_empty(dc) ? "" : " -datacenter=",
+		    str_empty(dc) ? "" : shell_word(dc).text,
+		    shell_operands(str_or(folder, "/"), NULL).text);
 	free(folder);
 }
 
