@@ -14,6 +14,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/health_report.h"
 #include "discoctl/lib/since.h"
+#include "discoctl/lib/url_name.h"
 
 #define MIN_UNSET	UINT64_MAX
 #define CHANGE_PAUSE_US	100000		/* limits the rate of reads */
@@ -58,7 +59,7 @@ put_object(struct jw *jw, const struct health_row *row)
 	char text[64];
 
 	jw_obj(jw);
-	put_member(jw, "Service", text_of(row->service, "Service"));
+	put_member(jw, "Service", row->service_name);
 	put_member(jw, "ID", row->id);
 	put_member(jw, "Node", row->node_name);
 	put_member(jw, "Address", address_of(row));
@@ -110,7 +111,7 @@ add_line(struct table *t, const struct health_row *row, bool detailed)
 	char age[32];
 
 	wb_init(&b, 0);
-	put_text(&b, "", text_of(row->service, "Service"));
+	put_text(&b, "", row->service_name);
 	if (row->service == NULL)
 		wb_str(&b, "\t-");
 	else
@@ -279,6 +280,9 @@ usage_error(const struct ctl *c, const struct health_request *q, int nargs,
 	/* An empty variable in a script must not select something else. */
 	if (nargs > 1 || (nargs == 1 && str_empty(q->query.service)))
 		return "Specify one service, or none to see all failures";
+	if (nargs == 1 && !url_name_is_usable(q->query.service))
+		return "The API cannot look up a service with this name; omit "
+		    "it to see all failures";
 	if (strs_has(q->query.tags, ""))
 		return "The -tag option must not be empty";
 	if (nargs == 0 && (q->query.tags->n > 0 || q->min != MIN_UNSET))

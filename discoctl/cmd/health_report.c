@@ -14,6 +14,7 @@
 #include "common/types/names.h"
 #include "discoctl/cmd/health_report.h"
 #include "discoctl/lib/since.h"
+#include "discoctl/lib/url_name.h"
 
 #define NAMED_MAX	3	/* services in the reason of a node's check */
 
@@ -146,6 +147,7 @@ add_instance(struct survey *s, const struct json *instance)
 
 	row->node = json_get(instance, "Node");
 	row->service = json_get(instance, "Service");
+	row->service_name = text_of(row->service, "Service");
 	row->node_name = text_of(row->node, "Node");
 	row->id = text_of(row->service, "ID");
 	row->state = healthy_instance_state(instance);
@@ -186,22 +188,25 @@ put_affected(struct wbuf *b, const struct json *services)
 	strs_clear(&names);
 }
 
+/* Adds a row for a check of a node, or of a service that cannot be looked up. */
 static void
-add_node_check(struct survey *s, const struct failure *f)
+add_check(struct survey *s, const struct failure *f)
 {
-	const struct json *node = get(s, path_of(s, "/v1/catalog/node/",
-	    f->node)).json;
+	const struct json *node = !url_name_is_usable(f->node) ? NULL :
+	    get(s, path_of(s, "/v1/catalog/node/", f->node)).json;
+	const char *instance = text_of(f->check, "ServiceID");
 	struct health_row *row = VEC_ADD(&s->report->rows);
 	struct wbuf b;
 
 	row->node = json_get(node, "Node");
+	row->service_name = text_of(f->check, "ServiceName");
 	row->node_name = f->node;
-	row->id = f->id;
+	row->id = str_or(instance, f->id);
 	row->state = healthy_check_state(f->check);
 	row->since = since_check(&s->since, f->check);
 	wb_init(&b, 0);
 	put_reason(&b, f->check);
-	if (row->state != HEALTHY_WARNING)
+	if (row->state != HEALTHY_WARNING && *instance == '\0')
 		put_affected(&b, json_get(node, "Services"));
 	row->reason = wb_detach_str(&b);
 }
@@ -210,11 +215,10 @@ static int
 compare_rows(const void *left, const void *right)
 {
 	const struct health_row *a = left, *b = right;
-	int d = (a->service == NULL) - (b->service == NULL);
+	int d = (*a->service_name == '\0') - (*b->service_name == '\0');
 
 	if (d == 0)
-		d = strcmp(text_of(a->service, "Service"),
-		    text_of(b->service, "Service"));
+		d = strcmp(a->service_name, b->service_name);
 	if (d == 0)
 		d = strcmp(a->node_name, b->node_name);
 	return d != 0 ? d : strcmp(a->id, b->id);
@@ -284,18 +288,28 @@ find_cover(const struct survey *s, const char *node)
 	return check != NULL ? check : find_critical(s, node, SERF_HEALTH);
 }
 
+/* Returns the check that keeps an instance in maintenance, or NULL. */
+static const struct json *
+find_maintenance(const struct survey *s, const char *node, const char *instance)
+{
+	const struct json *check;
+	char *id;
+
+	xasprintf(&id, SERVICE_MAINTENANCE "%s", instance);
+	check = find_critical(s, node, id);
+	free(id);
+	return check;
+}
+
 /* A sidecar is critical whenever its instance is in maintenance. */
 static void
 inherit_maintenance(const struct survey *s, struct health_row *row)
 {
 	const struct json *check;
 	struct wbuf b;
-	char *id;
 
-	xasprintf(&id, SERVICE_MAINTENANCE "%s", text_of(json_get(row->service,
-	    "Proxy"), "DestinationServiceID"));
-	check = find_critical(s, row->node_name, id);
-	free(id);
+	check = find_maintenance(s, row->node_name,
+	    text_of(json_get(row->service, "Proxy"), "DestinationServiceID"));
 	if (check == NULL || row->state != HEALTHY_CRITICAL)
 		return;
 	row->state = HEALTHY_MAINTENANCE;
@@ -418,13 +432,18 @@ add_failure_rows(struct survey *s)
 	for (size_t i = 0; i < s->failures.n; i++) {
 		const struct failure *f = &s->failures.item[i];
 		const struct json *cover = find_cover(s, f->node);
+		const char *instance = text_of(f->check, "ServiceID");
+		const char *name = text_of(f->check, "ServiceName");
+		const bool usable = url_name_is_usable(name);
 
+		if (cover == NULL && !usable)
+			cover = find_maintenance(s, f->node, instance);
 		if (cover != NULL && cover != f->check)
 			continue;
-		if (*text_of(f->check, "ServiceID") == '\0')
-			add_node_check(s, f);
+		if (*instance == '\0' || !usable)
+			add_check(s, f);
 		else
-			strs_add(&services, text_of(f->check, "ServiceName"));
+			strs_add(&services, name);
 	}
 	if (services.n > 0)
 		add_services(s, &services);

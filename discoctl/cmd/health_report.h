@@ -9,7 +9,8 @@
 /* An instance, or a check of a node.  The JSON values belong to the report. */
 struct health_row {
 	const struct json	*node;
-	const struct json	*service;	/* NULL for a check of a node */
+	const struct json	*service;	/* NULL if only a check is known */
+	const char		*service_name;	/* empty for a check of a node */
 	const char		*node_name, *id;
 	size_t			 healthy, total;	/* of its service */
 	enum healthy_state	 state;

@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/key_txn.h"
 #include "discoctl/lib/key_write.h"
+#include "discoctl/lib/url_name.h"
 
 #define TXN_PATH	"/v1/txn"
 #define FAILED		"Error! Failed writing data for key %s"
@@ -29,17 +29,8 @@ enum outcome { WRITTEN, FAILURE, TOO_MANY };
 static bool
 goes_alone(const struct key_op *op)
 {
-	char	*path;
-	bool	 unclean;
-
-	xasprintf(&path, "/%s", op->key);
-	unclean = strstr(path, "//") != NULL || strstr(path, "/./") != NULL ||
-	    strstr(path, "/../") != NULL ||
-	    strcmp(strrchr(path, '/'), "/.") == 0 ||
-	    strcmp(strrchr(path, '/'), "/..") == 0;
-	free(path);
-	return op->ttl != NULL || (op->verb == KEY_SET && (unclean ||
-	    !utf8_printable(op->key) || strlen(op->key) > KEY_LEN_SAFE));
+	return op->ttl != NULL || (op->verb == KEY_SET &&
+	    (!url_name_is_usable(op->key) || strlen(op->key) > KEY_LEN_SAFE));
 }
 
 static void
