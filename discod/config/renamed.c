@@ -44,8 +44,8 @@ name_of(enum key key, const struct value *v)
 	return config_keys[key].path;
 }
 
-static bool
-has_conflict(const struct value *v)
+bool
+renamed_has_conflict(const struct value *v)
 {
 	return v->ignored != NULL && !value_equal(v, v->ignored);
 }
@@ -103,7 +103,7 @@ renamed_report(struct config *c)
 	for (enum key key = 0; key < KEY_MAX; key++) {
 		const struct value	*v = &c->values->v[key];
 
-		if (has_conflict(v))
+		if (renamed_has_conflict(v))
 			report_ignored(c, v->ignored->where, "%s is ignored, "
 			    "because %s has another value at %s; remove one of "
 			    "them", name_of(key, v->ignored), name_of(key, v),

@@ -14,6 +14,9 @@
  */
 void renamed_rank(enum key, struct value *v, struct value *earlier);
 
+/* Returns true if the file has set the key's other name to another value. */
+bool renamed_has_conflict(const struct value *);
+
 /*
  * Warns of each ignored name, and maps its place to that warning in the
  * configuration's member ignored.
