@@ -209,7 +209,7 @@ make_data_dirs(struct parent *p)
 		    strerror(errno));
 	lock_data_dir(p);
 	/* Without a record, the directories below mean an earlier version. */
-	record_store_start(p);
+	record_store_create(p);
 	for (i = 0; i < PROC_MAX; i++) {
 		if ((path = data_of(p, (enum proc)i)) == NULL)
 			continue;

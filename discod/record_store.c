@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/base/log.h"
@@ -26,11 +27,30 @@ record_path(const struct parent *p)
 }
 
 void
+record_store_create(const struct parent *p)
+{
+	struct config_record	 bare = *p->cfg.record;
+	char			*path = record_path(p), *text;
+
+	bare.settings.n = 0;
+	text = record_text(&bare);
+	/* record_store_start() reports a failure. */
+	if (text != NULL && access(path, F_OK) == -1)
+		(void)file_write_atomic(path, text, strlen(text), RECORD_MODE);
+	free(text);
+	free(path);
+}
+
+void
 record_store_start(struct parent *p)
 {
-	char	*path = record_path(p), *text = record_text(p->cfg.record);
-	char	*stored = file_read(path, RECORD_MAX, NULL), *failure;
+	char	*path, *text, *stored, *failure;
 
+	if (p->cfg.data_dir == NULL)
+		return;
+	path = record_path(p);
+	text = record_text(p->cfg.record);
+	stored = file_read(path, RECORD_MAX, NULL);
 	errno = EFBIG;
 	if (text != NULL && (str_equal(text, stored) ||
 	    file_write_atomic(path, text, strlen(text), RECORD_MODE) == 0))

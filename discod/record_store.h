@@ -7,7 +7,12 @@
 
 #include "discod/parent.h"
 
-/* Writes the record at once.  The data directory must be locked. */
+/* Gives a locked data directory a record without settings, if it has none. */
+void record_store_create(const struct parent *);
+/*
+ * Writes the record at once.  Call it when the listeners are open, so that a
+ * setting that prevents the start does not outlast the content of its file.
+ */
 void record_store_start(struct parent *);
 /* Queues the record of a new configuration, if it differs from the stored one. */
 void record_store_update(struct parent *);
