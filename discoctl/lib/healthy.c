@@ -132,19 +132,34 @@ is_unrestricted(struct ctl *c)
 	return is;
 }
 
+/*
+ * With Consul's servers, the agent tests a prefix, by its own default policy.
+ * The servers' policy may be stricter, which a test of one name shows.
+ */
+static enum permission
+reads_all(struct ctl *c, const char *resource)
+{
+	enum permission result = permission_test_current(c, SCOPE_SERVERS,
+	    resource, "read-prefix", "");
+
+	return result == PERMISSION_ALLOWED && permission_test_current(c,
+	    SCOPE_SERVERS, resource, "read", "") == PERMISSION_DENIED ?
+	    PERMISSION_DENIED : result;
+}
+
 static unsigned
 acl_doubts(struct ctl *c, const char *service)
 {
 	enum permission services, nodes;
 
-	services = permission_test_current(c, SCOPE_SERVERS, "service",
-	    service == NULL ? "read-prefix" : "read", str_or(service, ""));
+	services = service == NULL ? reads_all(c, "service") :
+	    permission_test_current(c, SCOPE_SERVERS, "service", "read",
+	    service);
 	if (services == PERMISSION_DENIED || services == PERMISSION_BAD_TOKEN)
 		return service == NULL ? HEALTHY_SHORTENED :
 		    HEALTHY_SHORTENED | HEALTHY_DENIED;
 	nodes = services == PERMISSION_UNKNOWN ? PERMISSION_UNKNOWN :
-	    permission_test_current(c, SCOPE_SERVERS, "node", "read-prefix",
-	    "");
+	    reads_all(c, "node");
 	if (nodes != PERMISSION_UNKNOWN)
 		return nodes == PERMISSION_ALLOWED ? 0 : HEALTHY_SHORTENED;
 	return is_unrestricted(c) ? 0 : HEALTHY_SHORTENED | HEALTHY_UNPROVEN;
