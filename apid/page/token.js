@@ -76,7 +76,8 @@ function watchValidity(signal, onEnd) {
 			valid = self ?? {};
 			button.textContent = "Token: " + (self?.Description || self?.AccessorID.slice(0, 8) || "unknown");
 		}, { signal, params: { dc: "" }, every: VALID_MS, aside: true, failed(error) {
-			if (error.status !== 403 || !valid)
+			/* A proxy also responds with 403, as when its own login has ended. */
+			if (error.status !== 403 || !error.message.includes("ACL not found") || !valid)
 				return;
 			valid = null;
 			button.textContent = "Token: unknown";

@@ -132,6 +132,14 @@ def change_of_token():
     press("Use token")
     told.told((b.js("return Object.values(sessionStorage)"), editor()) ==
               ([first["SecretID"]], "typed by the first"), "keeping the token changes nothing else")
+    b.js("""
+        const real = fetch;
+        window.checks = 0;
+        window.fetch = (url, options) => String(url).includes("token/self") && ++checks === 1 ?
+          Promise.resolve(new Response("Forbidden", { status: 403 })) : real(url, options);
+    """)
+    until("the next check of the token", "return checks > 1")
+    told.told(editor() == "typed by the first", "nor does a proxy's status 403", editor())
     b.js("document.getElementById('token').click()")
     press("Clear token")
     token_named("No token")
