@@ -112,14 +112,14 @@ void
 config_keep_private(struct config *c)
 {
 	const struct values	*v = c->values;
+	bool			 only;
 
-	if (v_set(v, KEY_BIND_ADDR) || has_protection(c) ||
-	    ip_is_public(str_or(c->agent.advertise_addr, "")) ||
-	    ip_is_public(str_or(c->agent.advertise_addr_wan, "")))
-		return;
-	c->rpc.private_only = true;
-	c->gossip.lan.private_only = !v_set(v, KEY_SERF_LAN);
-	c->gossip.wan.private_only = !v_set(v, KEY_SERF_WAN);
+	only = !v_set(v, KEY_BIND_ADDR) && !has_protection(c) &&
+	    !ip_is_public(str_or(c->agent.advertise_addr, "")) &&
+	    !ip_is_public(str_or(c->agent.advertise_addr_wan, ""));
+	c->rpc.private_only = only;
+	c->gossip.lan.private_only = only && !v_set(v, KEY_SERF_LAN);
+	c->gossip.wan.private_only = only && !v_set(v, KEY_SERF_WAN);
 }
 
 bool

@@ -84,6 +84,7 @@ advertise_resolve(const struct provision *p, struct config *c)
 	if ((why = resolve(p, a->bind_addr, &a->advertise_addr_wan)) != NULL)
 		return why;
 	addr_tag_advertised(a);
+	config_keep_private(c);
 	free(c->http.debug_config);
 	c->http.debug_config = config_debug(c->values, c);
 	return NULL;
