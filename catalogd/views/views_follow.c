@@ -469,6 +469,7 @@ take_explain(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	    why) == -1)
 		return -1;
 	f->order = query_order(a.query.service.near);
+	f->ignores_checks = a.query.service.ignore_check_ids.n > 0;
 	f->kind = FOLLOW_QUERY;
 	*n = 0;
 	schema_clear(&query_explain_response_schema, &a);
@@ -486,8 +487,11 @@ take_query(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	    why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
-	if (a.order != QUERY_ORDER_UNKNOWN && a.order <= QUERY_ORDER_CLIENT)
+	if (a.order != QUERY_ORDER_UNKNOWN && a.order <= QUERY_ORDER_CLIENT) {
 		f->order = (enum query_order)a.order;
+		f->ignores_checks = a.ignores_checks;
+	}
+	m.ignores_checks = f->ignores_checks;
 	m.ordered = f->order == QUERY_ORDER_GIVEN;
 	m.near_client = f->order == QUERY_ORDER_CLIENT;
 	m.with_meta = f->vs->with_meta;

@@ -36,6 +36,7 @@ struct follow {
 	uint64_t		 at, started;
 	struct query_loop	 loop;
 	enum query_order	 order;		/* FOLLOW_QUERY */
+	bool			 ignores_checks;	/* the same */
 	struct indexed_coordinates *coords;	/* FOLLOW_ADDRESSES */
 };
 TAILQ_HEAD(follows, follow);

@@ -275,6 +275,8 @@ enum query_order query_order(const char *near);
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, INT, , failovers, "Failovers", 0, NULL)			\
 	F(T, UINT, , order, "DiscoOrder", S_OPT|S_NOJSON, NULL)		\
+	F(T, BOOL, , ignores_checks, "DiscoIgnoresChecks",		\
+	    S_OPT|S_NOJSON, NULL)					\
 	QUERY_META_SHOWN(F, T)
 SCHEMA_DECLARE(query_execute_response, QUERY_EXECUTE_RESPONSE)
 

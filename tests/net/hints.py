@@ -60,6 +60,8 @@ def one_of_two_dies() -> None:
     resolves("web has two instances", "web", A, B)
     session = A.put("session/create", ADMIN, {"Checks": ["service:web"]})["ID"]
     CALLER.put("query", ADMIN, {"Name": "q", "Service": {"Service": "web"}}, method="POST")
+    CALLER.put("query", ADMIN, {"Name": "lenient", "Service": {
+        "Service": "web", "IgnoreCheckIDs": ["service:web"]}}, method="POST")
     index, runs = health_index(), check_of(A, "web")["Runs"]
 
     for app in (*exempt, a):
@@ -67,6 +69,8 @@ def one_of_two_dies() -> None:
     resolves("a dead instance leaves DNS", "web", B)
     resolves("on its own host too", "web", B, caller=A)
     expect("and a prepared query", lambda: CALLER.resolve("q.query.consul") == [B.address])
+    expect("a query that ignores checks keeps it",
+           lambda: CALLER.resolve("lenient.query.consul") == [A.address, B.address])
     shell("check", "SRV answers keep it", "srv_is", "web", "1@node4", "1@node5")
     resolves("a name with a TTL keeps it", "cached", A, B)
     resolves("so does a check with a threshold", "tolerant", A, B)

@@ -466,8 +466,10 @@ query_execute_read(struct server *srv, const void *arg,
 		return;
 	find_instances(srv, &q, req->connect, r, &x);
 	put_in_order(srv, &q, req, r, &x.out.nodes);
-	if (req->for_dns)
+	if (req->for_dns) {
 		x.out.order = query_order(q.service.near);
+		x.out.ignores_checks = q.service.ignore_check_ids.n > 0;
+	}
 	reply_found(srv, &q, &x, req->limit, meta, r);
 	r->failover = x.out.nodes.n == 0 &&
 	    (q.service.failover.nearest_n > 0 ||
