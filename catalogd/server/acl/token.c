@@ -112,15 +112,23 @@ enter_tokens(struct server *srv, void *req, bool here, struct reply *r)
 	    !acl_local_tokens(srv) && acl_enter_primary(srv, req, here, r);
 }
 
+/* Returns NULL for an unknown or invalid ID. */
+static const struct acl_token *
+stored_token(const struct server *srv, const char *accessor)
+{
+	struct id_error e;
+
+	return store_id_error(accessor, &e) != NULL ? NULL :
+	    store_acl_accessor(srv->store, accessor);
+}
+
 /* A local token stays valid after token replication is turned off. */
 static bool
 has_local_token(const struct server *srv, const char *accessor)
 {
-	const struct acl_token *t;
-	struct id_error e;
+	const struct acl_token *t = stored_token(srv, accessor);
 
-	return store_id_error(accessor, &e) == NULL &&
-	    (t = store_acl_accessor(srv->store, accessor)) != NULL && t->local;
+	return t != NULL && t->local;
 }
 
 static bool
@@ -455,8 +463,12 @@ static bool
 enter_token(struct server *srv, void *arg, const char *accessor, bool here,
     struct reply *r)
 {
+	const struct acl_token *t = stored_token(srv, accessor);
 	struct id_error e;
 
+	/* The other datacenter could not forward it a second time. */
+	if (acl_for_other_dc(srv, arg) && t != NULL && !t->local)
+		return acl_enter_primary(srv, arg, here, r);
 	(void)acl_enter(srv, arg, here, r);
 	if (r->error != NULL || !here || has_local_token(srv, accessor))
 		return false;
