@@ -213,7 +213,10 @@ sources_skip(struct sources *s, struct source *src, struct strs *warnings)
 	src->tree = NULL;
 	if (src->hidden)
 		return;
-	warn_of_skip(src->file, warnings);
+	warning(warnings, NULL, "skipping file %s, because this host has "
+	    "always run without it; a start with an empty data directory reads "
+	    "it; to use it now, give it the extension .hcl or .json",
+	    src->file);
 	strs_add(&s->skipped, src->file);
 }
 
