@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/digest.h"
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/program.h"
 #include "common/base/util.h"
@@ -84,7 +85,7 @@ main(int argc, char **argv)
 
 	if (argc < 1)
 		return 1;
-	name = basename(argv[0]);
+	name = path_base(argv[0]);
 	/* Further workers are started as dnsd.2 and so on. */
 	if (strncmp(name, "dnsd.", strlen("dnsd.")) == 0)
 		name = "dnsd";
