@@ -54,7 +54,7 @@ struct draw {
 	bool		 conflict[NELEM(pairs)];
 };
 
-/* Loads the texts as files.  Missing certificates count as present. */
+/* Loads the texts as validate does, which allows missing certificates. */
 static void
 load(struct got *g, const char *const *texts)
 {
@@ -167,6 +167,17 @@ assert_follows_ranking(const struct draw *d, const struct got g[FILES],
 	}
 }
 
+/* Validation fails for a missing file only if it overrides another one. */
+static bool
+lacks_overriding_file(const struct got *g)
+{
+	return any_line(&g->p.line, "No such file") &&
+	    (renamed_has_conflict(&g->v.v[KEY_CA_FILE]) ||
+	    renamed_has_conflict(&g->v.v[KEY_CA_PATH]) ||
+	    renamed_has_conflict(&g->v.v[KEY_CERT_FILE]) ||
+	    renamed_has_conflict(&g->v.v[KEY_KEY_FILE]));
+}
+
 START_TEST(the_preferred_name_wins_in_either_order)
 {
 	struct rng	rng;
@@ -181,8 +192,9 @@ START_TEST(the_preferred_name_wins_in_either_order)
 		draw_files(&rng, &d);
 		for (size_t i = 0; i < FILES; i++)
 			load_one(&g[i], text[i] = wb_detach_str(&d.text[i]));
-		ck_assert_msg((g[BOTH].p.line.n == 0) ==
-		    (g[PREFERRED].p.line.n == 0), "the start: %s", text[BOTH]);
+		ck_assert_msg(lacks_overriding_file(&g[BOTH]) ||
+		    (g[BOTH].p.line.n == 0) == (g[PREFERRED].p.line.n == 0),
+		    "the start: %s", text[BOTH]);
 		ck_assert(!any_line(&g[BOTH].c.warnings, "s3cret"));
 		if (g[PREFERRED].p.line.n == 0) {
 			assert_follows_ranking(&d, g, text[BOTH]);
