@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "common/base/digest.h"
-#include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/path.h"
 #include "common/base/program.h"
 #include "common/base/util.h"
 

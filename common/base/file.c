@@ -8,7 +8,6 @@
 #include <linux/close_range.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -111,14 +110,6 @@ file_sync_dir_of(const char *path)
 	rc = fsync(fd);
 	close(fd);
 	return rc;
-}
-
-const char *
-path_base(const char *path)
-{
-	const char	*slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
 }
 
 char *

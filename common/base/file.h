@@ -58,9 +58,6 @@ int dir_make(const char *path, unsigned mode);
  */
 int fd_close_range(unsigned first, unsigned last, bool on_exec);
 
-/* Returns the part of path after its last slash; musl lacks GNU's basename(). */
-const char *path_base(const char *path);
-
 /* Sets O_NONBLOCK. */
 int fd_nonblock(int fd);
 
