@@ -7,13 +7,13 @@
 #include <sys/syscall.h>
 
 #include <errno.h>
-#include <libgen.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/net/acceptor.h"
 #include "common/net/socket_file.h"
@@ -107,8 +107,8 @@ is_inside(const char *path, const char *dir)
 static int
 check_directory(const struct job *job)
 {
-	char		*copy = xstrdup(job->request.address);
-	char		*dir = realpath(dirname(copy), NULL);
+	char		*parent = file_dir_of(job->request.address);
+	char		*dir = realpath(parent, NULL);
 	struct stat	 st;
 	int		 error = 0;
 
@@ -120,7 +120,7 @@ check_directory(const struct job *job)
 	else if ((st.st_mode & S_IWOTH) != 0 && !job->request.trusted)
 		error = SHARED_DIRECTORY;
 	free(dir);
-	free(copy);
+	free(parent);
 	return error;
 }
 

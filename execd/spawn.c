@@ -6,7 +6,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdint.h>
@@ -102,7 +101,7 @@ char *
 spawn_find_ours(const char *name)
 {
 	static const char *const places[] = { "", "../../bin/" };
-	char			 self[PATH_MAX], *path;
+	char			 self[PATH_MAX], *dir, *path;
 	ssize_t			 n;
 	size_t			 i;
 
@@ -111,14 +110,15 @@ spawn_find_ours(const char *name)
 	    (n = readlink("/proc/self/exe", self, sizeof(self) - 1)) == -1)
 		return xstrdup(name);
 	self[n] = '\0';
-	(void)dirname(self);
+	dir = file_dir_of(self);
 	for (i = 0; i < NELEM(places); i++) {
-		xasprintf(&path, "%s/%s%s", self, places[i], name);
+		xasprintf(&path, "%s/%s%s", dir, places[i], name);
 		if (access(path, X_OK) == 0)
-			return path;
+			break;
 		free(path);
 	}
-	return xstrdup(name);
+	free(dir);
+	return i < NELEM(places) ? path : xstrdup(name);
 }
 
 static int

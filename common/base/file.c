@@ -96,15 +96,26 @@ fd_write_all(int fd, const void *data, size_t len)
 	return 0;
 }
 
+/* Under C23, musl 1.2.3 cannot compile a file with both libgen.h and string.h. */
+char *
+file_dir_of(const char *path)
+{
+	char	*copy = xstrdup(path);
+	char	*dir = xstrdup(dirname(copy));
+
+	free(copy);
+	return dir;
+}
+
 /* The rename is on disk once the directory is. */
 int
 file_sync_dir_of(const char *path)
 {
-	char	*copy = xstrdup(path);
+	char	*dir = file_dir_of(path);
 	int	 fd, rc;
 
-	fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	free(copy);
+	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	free(dir);
 	if (fd == -1)
 		return -1;
 	rc = fsync(fd);

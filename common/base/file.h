@@ -37,6 +37,9 @@ char *file_write_temp(const char *path, const void *, size_t, unsigned mode);
 /* The last step of that: syncs the directory that contains path. */
 int file_sync_dir_of(const char *path);
 
+/* Returns the result of dirname(3), which the caller frees. */
+char *file_dir_of(const char *path);
+
 /*
  * Replaces a file through PATH.new without syncing.  Readers see the old or the
  * new contents, but a power cut can leave the file empty or damaged.

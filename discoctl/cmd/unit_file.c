@@ -3,11 +3,12 @@
  */
 #include <sys/auxv.h>
 
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/file.h"
+#include "common/base/path.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/unit_file.h"
 
@@ -33,15 +34,15 @@ static char *
 own_path(void)
 {
 	char *called = xstrdup((const char *)getauxval(AT_EXECFN));
-	char *name, *dir, *path = NULL;
+	char *parent, *dir, *path = NULL;
 
 	if (called == NULL || *called == '/')
 		return called;
-	name = xstrdup(basename(called));
-	if ((dir = realpath(dirname(called), NULL)) != NULL)
-		xasprintf(&path, "%s/%s", dir, name);
+	parent = file_dir_of(called);
+	if ((dir = realpath(parent, NULL)) != NULL)
+		xasprintf(&path, "%s/%s", dir, path_base(called));
 	free(dir);
-	free(name);
+	free(parent);
 	free(called);
 	return path;
 }
