@@ -487,10 +487,10 @@ take_query(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	    why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
-	if (a.order != QUERY_ORDER_UNKNOWN && a.order <= QUERY_ORDER_CLIENT) {
+	if (a.order != QUERY_ORDER_UNKNOWN && a.order <= QUERY_ORDER_CLIENT)
 		f->order = (enum query_order)a.order;
-		f->ignores_checks = a.ignores_checks;
-	}
+	if (a.checks != QUERY_CHECKS_UNKNOWN)
+		f->ignores_checks = a.checks == QUERY_CHECKS_SOME;
 	m.ignores_checks = f->ignores_checks;
 	m.ordered = f->order == QUERY_ORDER_GIVEN;
 	m.near_client = f->order == QUERY_ORDER_CLIENT;

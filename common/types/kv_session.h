@@ -268,6 +268,12 @@ enum query_order {
 };
 /* Returns the order that the Near field of a query asks for. */
 enum query_order query_order(const char *near);
+/* Which checks count for a result.  Only servers of 1.2 or later send this. */
+enum query_checks {
+	QUERY_CHECKS_UNKNOWN,
+	QUERY_CHECKS_ALL,
+	QUERY_CHECKS_SOME	/* the query has IgnoreCheckIDs */
+};
 #define QUERY_EXECUTE_RESPONSE(F, T)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, LIST, check_service_node, nodes, "Nodes", S_EMPTY, NULL)	\
@@ -275,8 +281,7 @@ enum query_order query_order(const char *near);
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, INT, , failovers, "Failovers", 0, NULL)			\
 	F(T, UINT, , order, "DiscoOrder", S_OPT|S_NOJSON, NULL)		\
-	F(T, BOOL, , ignores_checks, "DiscoIgnoresChecks",		\
-	    S_OPT|S_NOJSON, NULL)					\
+	F(T, UINT, , checks, "DiscoChecks", S_OPT|S_NOJSON, NULL)	\
 	QUERY_META_SHOWN(F, T)
 SCHEMA_DECLARE(query_execute_response, QUERY_EXECUTE_RESPONSE)
 

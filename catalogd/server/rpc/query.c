@@ -468,7 +468,8 @@ query_execute_read(struct server *srv, const void *arg,
 	put_in_order(srv, &q, req, r, &x.out.nodes);
 	if (req->for_dns) {
 		x.out.order = query_order(q.service.near);
-		x.out.ignores_checks = q.service.ignore_check_ids.n > 0;
+		x.out.checks = q.service.ignore_check_ids.n > 0 ?
+		    QUERY_CHECKS_SOME : QUERY_CHECKS_ALL;
 	}
 	reply_found(srv, &q, &x, req->limit, meta, r);
 	r->failover = x.out.nodes.n == 0 &&
