@@ -501,7 +501,9 @@ await_rekey(struct secure *s)
 	while (!read_order(s, &order) || rekey_is_pending(s)) {
 		if (lock_now_ms() > end) {
 			fprintf(stderr, "Timed out waiting for the new keys; "
-			    "the leader keeps trying, and logs each failure\n");
+			    "the leader keeps trying, and logs each failure. "
+			    "If a node will not return, remove it; see "
+			    "docs/guides/recovery.md.\n");
 			return -1;
 		}
 		progress_tick();
