@@ -1,7 +1,6 @@
 /*
  * The query part of a URL, and its path.
  */
-#include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -21,13 +20,28 @@ params_add(struct params *p, const char *key, const char *val)
 	a->val = xstrdup(val == NULL ? "" : val);
 }
 
-/* Decodes in place.  A "%" without two hexadecimal digits stands for itself. */
+/*
+ * Decodes in place.  A "%" without two hexadecimal digits stands for itself.
+ * From version 1.0, MHD_http_unescape() misses an escape right after such a "%".
+ */
 static const char *
 unescape(char *text)
 {
-	for (char *p = text; (p = strchr(p, '+')) != NULL;)
-		*p = ' ';
-	(void)MHD_http_unescape(text);
+	const char	*from = text;
+	char		*to = text;
+	uint8_t		 byte;
+
+	while (*from != '\0') {
+		if (from[0] == '%' && from[1] != '\0' &&
+		    hex_decode(from + 1, 2, &byte) == 0) {
+			*to++ = (char)byte;
+			from += 3;
+		} else {
+			*to++ = *from == '+' ? ' ' : *from;
+			from++;
+		}
+	}
+	*to = '\0';
 	return text;
 }
 
