@@ -502,8 +502,8 @@ await_rekey(struct secure *s)
 		if (lock_now_ms() > end) {
 			fprintf(stderr, "Timed out waiting for the new keys; "
 			    "the leader keeps trying, and logs each failure. "
-			    "If a node will not return, remove it; see "
-			    "docs/guides/recovery.md.\n");
+			    "If a node will not return, remove it with "
+			    "PUT /v1/catalog/deregister.\n");
 			return -1;
 		}
 		progress_tick();
