@@ -323,10 +323,13 @@ ended() { no_process -f "^$BIN/discod .*-data-dir $T/$1/data "; }
 # stop_agent NODE [SIGNAL]: signals discod and waits until it has ended.
 stop_agent() { kill_wait "-${2:-TERM}" "$(pid_of "$1")"; }
 # crash_agent NODE: kills discod and its daemons at once, as a power failure would.
+# discod is stopped so that it restarts no daemon.  It is killed last, because a daemon that
+# outlives it shuts down cleanly.
 crash_agent() {
 	local p
 	p=$(pid_of "$1")
-	kill_wait -KILL "$p" $(children_of "$p")
+	kill -STOP "$p" 2>/dev/null
+	kill_wait -KILL $(children_of "$p") "$p"
 }
 
 # run_on NODE LOG COMMAND...: a real program in the background; its pid in $!.
