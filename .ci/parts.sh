@@ -121,12 +121,13 @@ part_long-rolling() {
 	done
 }
 
-part_long-releases() {
+part_long-previous() { step tests-of-previous tests/of-release "$BUILD" previous; }
+
+part_long-earlier() {
 	local version
 	for version in $(mk/release -l | awk 'NR > 1 && $1 !~ /^0/ { print $1 }'); do
 		step "from-$version" env RELEASE="$version" tests/run "$BUILD" lifecycle fault/founding \
 		    net/{upgrade-secure,downgrade-secure,previous-responses,newer-entries}
 	done
-	step tests-of-previous tests/of-release "$BUILD" previous
 	step tests-of-earlier tests/of-release "$BUILD" earlier
 }
