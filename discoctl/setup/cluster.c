@@ -140,6 +140,32 @@ has_own_intermediate(struct ctl *c, void *arg)
 	return done;
 }
 
+/* Root needs a replicated management token, for example to restore a backup. */
+static bool
+has_primary_tokens(struct ctl *c, void *arg)
+{
+	struct answer status;
+	bool done;
+
+	(void)arg;
+	done = request(c, "GET", "/v1/acl/replication", NULL, NULL,
+	    &status) == 0 &&
+	    (number_of(status.json, "ReplicatedTokenIndex") > 0 ||
+	    strcmp(text_of(status.json, "ReplicationType"), "policies") == 0);
+	answer_free(&status);
+	return done;
+}
+
+static bool
+await_primary(struct local_agent *a)
+{
+	return local_agent_wait(a,
+	    "the primary has signed this datacenter's CA",
+	    has_own_intermediate, NULL) && (!a->changed ||
+	    local_agent_wait(a, "the primary's tokens are replicated",
+	    has_primary_tokens, NULL));
+}
+
 static void
 print_joined(const struct local_agent *a, const struct own_node *n,
     const char *founded)
@@ -180,9 +206,7 @@ cmd_cluster_join(struct ctl *c, int argc, char **argv)
 	ok = local_agent_open(&a, c, run_dir, "joining the cluster") &&
 	    member_set_name(&a, node, &q) &&
 	    member_add_ticket(&a, path, &q, founds) &&
-	    member_become(&a, &q, &n) && (*founds == '\0' ||
-	    local_agent_wait(&a, "the primary has signed this datacenter's CA",
-	    has_own_intermediate, NULL));
+	    member_become(&a, &q, &n) && (*founds == '\0' || await_primary(&a));
 	if (ok)
 		print_joined(&a, &n, founds);
 	return member_finish(&a, &q, &n, ok);
