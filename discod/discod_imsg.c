@@ -95,7 +95,7 @@ on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 	s.certificates.set = true;
 	ends = config_expiring(&p->cfg, true, &s.certificates);
 	if (ends != INT64_MAX)
-		s.cert_ends = gotime_of(ends * NS_PER_S);
+		s.cert_ends = gotime_of_s(ends);
 	if (host_disk(p->cfg.data_dir, &fs)) {
 		s.disk_size = (uint64_t)fs.f_blocks * fs.f_frsize;
 		s.disk_free = (uint64_t)fs.f_bavail * fs.f_frsize;

@@ -188,7 +188,7 @@ query_timeout_ms(const struct request *r)
 	return CALL_TIMEOUT_MS +
 	    (uint64_t)(params_get(&r->params, "index") != NULL ||
 	    params_get(&r->params, "hash") != NULL ?
-	    (most + most / 16) / NS_PER_MS : 0);
+	    most / NS_PER_MS + most / 16 / NS_PER_MS : 0);
 }
 
 void
