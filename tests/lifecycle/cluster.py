@@ -4,8 +4,8 @@ import collections
 from waiting import eventually, require
 
 # A snapshot file, the server that saved it, the writes that it must contain, the hosts that
-# it knows, whether it has the data of features.py, and the version that wrote it.
-Backup = collections.namedtuple("Backup", "path server writes admissions features version")
+# it knows, and whether it has the data of features.py.
+Backup = collections.namedtuple("Backup", "path server writes admissions features")
 MEMBER_STATUS = ["none", "alive", "leaving", "left", "failed"]
 
 
@@ -37,11 +37,6 @@ class Cluster:
     @property
     def old(self):
         return self.package is self.old_package
-
-    @property
-    def version(self):
-        """The oldest version that a host runs."""
-        return min(host.package.version for host in self.hosts)
 
     def admin(self, but=None):
         """Returns the server on which the administrator works."""

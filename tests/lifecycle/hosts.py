@@ -48,7 +48,7 @@ exec sleep infinity
 """
 
 
-# The programs of one version.  The name is "new" or "old", and the version is like (0, 5).
+# The programs of one version.  The name is "new" or "old", and the version is like (1, 2).
 Package = collections.namedtuple("Package", "name directory version")
 
 
@@ -210,9 +210,6 @@ class Host:
 
     def _shell(self, command):
         env = {"PATH": "/run/package:" + os.environ["PATH"], "HOME": "/root"}
-        if self.package.version < (0, 5):
-            # In version 0.4, discoctl does not choose the socket automatically.
-            env["CONSUL_HTTP_ADDR"] = "unix:///run/disco/disco.sock"
         return {"args": ["nsenter", "-t", str(self.init.pid), "-m", "-u", "-n", "-r", "-w",
                          "bash", "-o", "pipefail", "-c", command],
                 "env": env, "text": True, "stdin": subprocess.DEVNULL}

@@ -25,9 +25,8 @@ def check(cluster):
         _expect_anonymous(cluster, host, "PUT")
     if cluster.has_features:
         wait_for(features.are_kept)
-    if cluster.version >= (0, 5):
-        features.use(cluster)
-        wait_for(features.are_kept, features.expire)
+    features.use(cluster)
+    wait_for(features.are_kept, features.expire)
     wait_for(writes_are_kept, access_is_unchanged, dns_is_right, servers_are_compared)
     # This comes last, because a reload could repair what the other invariants look for.
     mark = str(next(_marks))

@@ -15,7 +15,6 @@ TIMING = {
     "performance": {"leave_drain_time": "1s"},
 }
 ACL = {"acl": {"enabled": True, "default_policy": "deny", "enable_token_persistence": True}}
-LOOKUP = " ".join('%s_prefix "" { policy = "read" }' % r for r in ("node", "service", "query"))
 
 
 def create(cluster, servers, clients):
@@ -67,8 +66,7 @@ def _create_secure(cluster, count):
 def _create_with_options(cluster, first, count):
     names = [host.name for host in [first] + cluster.spare[:count - 1]]
     first.write("/etc/disco/cluster.json", json.dumps({"retry_join": names}))
-    expect = count if cluster.version >= (0, 5) else 1
-    first.set_options("-secure -server -bootstrap-expect=%d" % expect)
+    first.set_options("-secure -server -bootstrap-expect=%d" % count)
     first.systemctl("restart")
     first.set_options("-secure")
 
@@ -86,7 +84,7 @@ def configure(cluster, host):
 
 def list_servers(cluster, hosts=None):
     """Updates retry_join, by default on every host.  A secure cluster does not need that."""
-    if cluster.kind != "secure" or cluster.version < (0, 5):
+    if cluster.kind != "secure":
         for host in hosts or cluster.hosts:
             write_retry_join(cluster, host)
 
@@ -172,13 +170,8 @@ def set_agent_token(cluster, host):
 def grant_permissions(cluster):
     """Allows DNS, and creates the tokens of the service and of the application."""
     admin = cluster.admin()
-    if cluster.version < (0, 5):
-        _create_policy(admin, "lookup", LOOKUP)
-        admin.run("discoctl acl token update -id=anonymous -policy-name=lookup")
-        cluster.web_token = _create_token(cluster, "-description=web -service-identity=web")
-    else:
-        admin.run("discoctl acl enable-dns")
-        cluster.web_token = admin.run("discoctl acl service-token web").strip()
+    admin.run("discoctl acl enable-dns")
+    cluster.web_token = admin.run("discoctl acl service-token web").strip()
     _create_policy(admin, "app", 'key_prefix "app/" { policy = "write" }')
     cluster.application.token = _create_token(cluster, "-description=app -policy-name=app")
 

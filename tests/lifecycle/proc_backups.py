@@ -13,7 +13,7 @@ def save_backup(cluster, rng):
     server = rng.choice(cluster.servers)
     backup = Backup("%s/backup%d.snap" % (cluster.tmp, len(cluster.backups)), server,
                     cluster.application.acknowledged(), dict(cluster.admissions),
-                    cluster.has_features, cluster.version)
+                    cluster.has_features)
     server.run("discoctl snapshot save /root/backup.snap")
     shutil.copy(server.path("/root/backup.snap"), backup.path)
     if cluster.kind == "secure":
@@ -68,7 +68,7 @@ def restore_from_disks(cluster, rng):
         indexes[server] = int(re.search(r"^Index +(\d+)", output, re.M)[1])
     best = max(indexes, key=indexes.get)
     backup = Backup(cluster.tmp + "/last.snap", best, writes, dict(cluster.admissions),
-                    cluster.has_features, cluster.version)
+                    cluster.has_features)
     shutil.copy(best.path("/root/last.snap"), backup.path)
     _restore_on_new_hosts(cluster, rng, backup, same_addresses=rng.choice([True, False]))
 
@@ -89,15 +89,11 @@ def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False)
     for _ in lost[1:]:
         joining.add(cluster, cluster.servers)
     joining.list_servers(cluster)
-    if cluster.kind == "secure" and backup.version < (0, 5) and not with_keys:
+    if not same_addresses:
         for client in cluster.clients:
-            joining.enroll_again(cluster, client)
-    else:
-        if not same_addresses:
-            for client in cluster.clients:
-                joining.write_retry_join(cluster, client)
-                client.systemctl("restart")
-        _readmit(cluster, backup, cluster.clients)
+            joining.write_retry_join(cluster, client)
+            client.systemctl("restart")
+    _readmit(cluster, backup, cluster.clients)
     _remove_absent_nodes(cluster, backup)
     for server in lost:
         if server not in cluster.servers and server.name in eventually(members, first):
