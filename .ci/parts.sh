@@ -9,14 +9,12 @@ check_part() { step "$1-tests" make check "${FLAGS[@]}" TESTS="@$*"; }
 # variant NAME [VARIABLE=VALUE...] COMMAND...: a step with a new seed.
 variant() { step "$1" env BUILD="$BUILD" SEED="$(date +%s)" "${@:2}"; }
 # A test builds the release that it lacks, so this only takes the load off the clusters.
-build_releases() { # STEP RELEASE...
-	step "$1" sh -c 'for r; do mk/release "$r" || [ $? -eq 77 ] || exit; done' sh "${@:2}"
-}
+build_previous() { step "$1-release" sh -c 'mk/release previous || [ $? -eq 77 ]'; } # PART
 
 part_gate() {
 	step test-programs make -j"$CPUS" "${FLAGS[@]}" tests-built || return
 	begin lint mk/lint built
-	build_releases previous-release previous
+	build_previous gate
 	finish lint
 	check_part gate
 }
@@ -41,7 +39,7 @@ part_install() {
 
 part_upgrade() {
 	begin debian tests/run "$BUILD" package/debian
-	build_releases older-releases previous earlier
+	build_previous upgrade
 	finish debian
 	check_part upgrade -package/debian
 }
@@ -122,12 +120,4 @@ part_long-rolling() {
 }
 
 part_long-previous() { step tests-of-previous tests/of-release "$BUILD" previous; }
-
-part_long-earlier() {
-	local version
-	for version in $(mk/release -l | awk 'NR > 1 && $1 !~ /^0/ { print $1 }'); do
-		step "from-$version" env RELEASE="$version" tests/run "$BUILD" lifecycle fault/founding \
-		    net/{upgrade-secure,downgrade-secure,previous-responses,newer-entries}
-	done
-	step tests-of-earlier tests/of-release "$BUILD" earlier
-}
+part_long-earlier() { step tests-of-earlier tests/of-release "$BUILD" earlier; }

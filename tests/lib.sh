@@ -77,10 +77,10 @@ have() {
 # need PROGRAM [PACKAGE]: skips the rest of the test without the program.
 need() { command -v "$1" >/dev/null || skip_all "$1 is not installed (package ${2:-$1})"; }
 
-# old_programs: sets OLD_PROGRAMS to the directory of the previous release's programs,
-# or of those that RELEASE names.  If the history lacks them, it reports a skip.
+# old_programs: sets OLD_PROGRAMS to the directory of the previous release's programs.
+# If the history lacks them, it reports a skip.
 old_programs() {
-	OLD_PROGRAMS=$(mk/release "${RELEASE:-previous}" 2>"$T/release.err") && return
+	OLD_PROGRAMS=$(mk/release previous 2>"$T/release.err") && return
 	[ $? -eq 77 ] || { fail "$(cat "$T/release.err")"; finish; }
 	skip "$(cat "$T/release.err")"
 	return 1

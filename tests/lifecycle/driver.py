@@ -125,7 +125,7 @@ def main(kind, tmp, tag, programs, old_programs, hang_s, *names):
         sequence = draw(cluster, rng, int(steps))
     else:
         sequence = [name for name in FIXED[kind] if procedures.available(cluster, name)]
-    command = " ".join(["%s=%s" % (name, os.environ[name]) for name in ("SEED", "STEPS", "RELEASE")
+    command = " ".join(["%s=%s" % (name, os.environ[name]) for name in ("SEED", "STEPS")
                         if os.environ.get(name)] + ["tests/lifecycle/" + kind])
     say("seed %s: %s" % (seed or FIXED_SEED, command))
 
