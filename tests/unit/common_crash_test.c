@@ -61,6 +61,21 @@ call_abort(void *arg)
 	abort();
 }
 
+static int
+index_past_end(void *null)
+{
+	volatile int	numbers[2] = { 0 };
+
+	return numbers[(uintptr_t)null + 2];
+}
+
+/* This is the call that _FORTIFY_SOURCE makes of memset(). */
+static int
+set_past_end(void *null)
+{
+	return __builtin___memset_chk(report, 0, (uintptr_t)null + 2, 1) != NULL;
+}
+
 /* The unwinder follows this return address, and faults itself. */
 static int
 smash_stack(void *null)
@@ -190,6 +205,23 @@ START_TEST(the_report_is_a_log_line_with_the_version)
 }
 END_TEST
 
+START_TEST(an_overflow_that_the_hardening_stops_is_reported)
+{
+	int	sig;
+
+	if (skipped())
+		return;
+	for (enum place p = IN_LOOP; p <= IN_WORKER; p++) {
+		/* The signal of a trap depends on the processor. */
+		sig = crash(index_past_end, p);
+		ck_assert(sig == SIGILL || sig == SIGTRAP);
+		ck_begins_in(index_past_end);
+		ck_assert_int_eq(crash(set_past_end, p), SIGABRT);
+		ck_assert_ptr_nonnull(strstr(report, "crashed with signal 6"));
+	}
+}
+END_TEST
+
 START_TEST(a_smashed_stack_shows_no_data)
 {
 	if (skipped())
@@ -213,5 +245,6 @@ END_TEST
 UNIT_MAIN("common_crash",
     a_fault_is_located_in_every_thread_and_worker,
     the_report_is_a_log_line_with_the_version,
+    an_overflow_that_the_hardening_stops_is_reported,
     a_smashed_stack_shows_no_data,
     a_full_log_and_the_sandbox_end_it_without_a_report)

@@ -270,6 +270,7 @@ START_TEST(role_that_forks_does_nothing_else_of_the_kind)
 		return;
 	killed(&plain, do_fork);
 	killed(&forks, do_thread);
+	killed(&forks, do_kill_other);
 	killed(&forks, do_user_namespace);
 }
 END_TEST
