@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/malloc_tune.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 
@@ -23,6 +24,8 @@ must(void *p)
 void *
 xmalloc(size_t n)
 {
+	if (n >= MEMORY_LARGE)
+		memory_expect_large();
 	return must(malloc(n > 0 ? n : 1));
 }
 
@@ -35,6 +38,8 @@ xcalloc(size_t n, size_t size)
 void *
 xrealloc(void *p, size_t n)
 {
+	if (n >= MEMORY_LARGE)
+		memory_expect_large();
 	return must(realloc(p, n > 0 ? n : 1));
 }
 

@@ -549,6 +549,7 @@ on_ping(struct child *c)
 	send_conditions(c);
 	ipc_send_schema(c->parent, IMSG_PONG, 0, &loop_report_schema, &r);
 	schema_clear(&loop_report_schema, &r);
+	memory_review();
 }
 
 static void
@@ -653,6 +654,7 @@ on_trim(void *arg)
 {
 	(void)arg;
 	memory_give_back();
+	memory_review();	/* the first ping can be seconds away */
 }
 
 void
