@@ -2,12 +2,13 @@
  * Load over keep-alive HTTP, one request in flight on each connection.
  *
  *	load [-a ADDRESS] [-p PORT] [-c CONNECTIONS] [-n COUNT | -t SECONDS]
- *	    [-m MODULUS] [-s SALT] kv | etcd3 | etcd2 | register | names |
- *	    agent | heartbeat | get PATH | news PATH
+ *	    [-l FILE] [-m MODULUS] [-s SALT] kv | etcd3 | etcd2 | register |
+ *	    names | agent | heartbeat | get PATH | news PATH
  *	load [-a ADDRESS] [-p PORT] [-c READERS] [-n ROUNDS]
  *	    readers-kv | readers-service
  *
  * All of these print: requests, a second, the median and the 99th of 100 in us.
+ * With -l, they also write the latency of each request to FILE, one on a line.
  * `register` writes instances 0 to MODULUS - 1 in turn, `-m` of them in all,
  * a hundred to a node and a hundred to a service; with a SALT in an order that
  * leaps, and another port in each.  `names` is for bench/dns: instances ten to a
@@ -42,6 +43,7 @@ struct opts {
 	size_t	 modulus;
 	unsigned salt;
 	const char *path;
+	FILE	*latencies;	/* or NULL */
 };
 
 static int
@@ -245,6 +247,8 @@ load_with(const struct opts *o,
 				send_one(&h, h.ready[i], o, sent++);
 		}
 	}
+	for (i = 0; o->latencies != NULL && i < done; i++)
+		fprintf(o->latencies, "%u\n", us[i]);
 	qsort(us, done, sizeof(*us), by_u32);
 	printf("%zu %.0f %u %u\n", done, (double)done * 1e6 /
 	    (double)(last - start), us[done / 2], us[done * 99 / 100]);
@@ -349,10 +353,14 @@ main(int argc, char **argv)
 	const char *what;
 	int c, has_path;
 
-	while ((c = getopt(argc, argv, "a:c:m:n:p:s:t:")) != -1)
+	while ((c = getopt(argc, argv, "a:c:l:m:n:p:s:t:")) != -1)
 		switch (c) {
 		case 'a': o.addr = optarg; break;
 		case 'c': o.conns = strtoul(optarg, NULL, 10); break;
+		case 'l':
+			if ((o.latencies = fopen(optarg, "w")) == NULL)
+				err(1, "cannot open %s", optarg);
+			break;
 		case 'm': o.modulus = strtoul(optarg, NULL, 10); break;
 		case 'n': o.count = strtoul(optarg, NULL, 10); break;
 		case 'p': o.port = atoi(optarg); break;

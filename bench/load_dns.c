@@ -1,12 +1,13 @@
 /*
  * Load generator for DNS, which queries the agent on this host over UDP.
  *
- *	load_dns CALLERS FIRST COUNT [SECONDS]
+ *	load_dns [-l FILE] CALLERS FIRST COUNT [SECONDS]
  *
  * It asks for the addresses of COUNT services, from webFIRST on, with CALLERS
  * queries in flight.  It asks for each once, or repeatedly for SECONDS.  It
  * prints the number of answers and their mean latency in microseconds, and
- * fails if a query is lost or its answer has no address.
+ * fails if a query is lost or its answer has no address.  With -l, it also
+ * writes each latency to FILE, one on a line.
  */
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -73,15 +74,22 @@ int
 main(int argc, char **argv)
 {
 	static uint64_t	 sent_us[UINT16_MAX + 1];
-	uint64_t	 end_us = 0, waited_us = 0;
-	size_t		 callers, first, count, sent = 0, done = 0;
-	uint16_t	 id;
+	uint64_t	 end_us = 0, waited_us = 0, us;
+	size_t		 callers, first, count, sent = 0, done = 0, id;
+	FILE		*latencies = NULL;
 	int		 fd;
 
+	if (argc > 2 && strcmp(argv[1], "-l") == 0) {
+		if ((latencies = fopen(argv[2], "w")) == NULL)
+			err(1, "cannot open %s", argv[2]);
+		argc -= 2;
+		argv += 2;
+	}
 	if (argc < 4 || argc > 5 ||
 	    (callers = strtoul(argv[1], NULL, 10)) == 0 ||
 	    (count = strtoul(argv[3], NULL, 10)) == 0)
-		errx(1, "usage: load_dns CALLERS FIRST COUNT [SECONDS]");
+		errx(1, "usage: load_dns [-l FILE] CALLERS FIRST COUNT "
+		    "[SECONDS]");
 	first = strtoul(argv[2], NULL, 10);
 	if (argc == 5)
 		end_us = now_us() + (uint64_t)(strtod(argv[4], NULL) * 1e6);
@@ -95,9 +103,15 @@ main(int argc, char **argv)
 		}
 		if (done == sent)
 			break;
-		id = receive_answer(fd);
-		waited_us += now_us() - sent_us[id];
+		if ((id = receive_answer(fd)) >= sent || id > UINT16_MAX)
+			errx(1, "an answer has the unknown ID %zu", id);
+		us = now_us() - sent_us[id];
+		waited_us += us;
+		if (latencies != NULL)
+			fprintf(latencies, "%llu\n", (unsigned long long)us);
 	}
+	if (latencies != NULL && fclose(latencies) == EOF)
+		err(1, "cannot write the latencies");
 	printf("%zu %.0f\n", done, (double)waited_us / (double)done);
 	return 0;
 }
