@@ -22,6 +22,7 @@
 
 #define HANDSHAKE_FAILED	"TLS: handshake failed: "
 #define ALERT(number)		(SSL_AD_REASON_OFFSET + (number))
+#define VERDICTS_MAX		256	/* A caller is tried for each datacenter. */
 
 /* A connection holds a reference to its context, so it can outlive the set. */
 struct tls_set {
@@ -35,6 +36,8 @@ struct layer {
 	SSL		*ssl;
 	char		*expected;	/* the server name to verify, or NULL */
 	char		*why;		/* NULL: it has not failed */
+	/* The server names that the peer's certificate proves, and does not. */
+	struct strs	 proven, disproven;
 	int		 fd;
 	int		 first_in;	/* read before, or -1 */
 	int		 first_out;	/* to be written before, or -1 */
@@ -389,6 +392,8 @@ layer_free(void *arg)
 	SSL_free(l->ssl);
 	free(l->expected);
 	free(l->why);
+	strs_clear(&l->proven);
+	strs_clear(&l->disproven);
 	free(l);
 }
 
@@ -476,7 +481,8 @@ settle(struct layer *l)
 static void
 begin_call(struct layer *l)
 {
-	ERR_clear_error();
+	if (ERR_peek_error() != 0)	/* It is much cheaper than clearing. */
+		ERR_clear_error();
 	l->has_read = false;
 }
 
@@ -597,13 +603,28 @@ tls_layer_chain(void *arg)
 	return SSL_get_peer_cert_chain(l->ssl);
 }
 
+/*
+ * Every call asks, so the result is cached.  It depends only on the name and on
+ * the certificate, which cannot change without renegotiation.  Anything that
+ * depends on the time or on the trusted CAs must stay out of this cache.
+ */
 bool
 tls_layer_is_server(void *arg, const char *name)
 {
 	struct layer	*l = arg;
+	X509		*cert = SSL_get0_peer_certificate(l->ssl);
+	bool		 proven;
 
-	return l->role != IDENTITY_CLIENT && peer_has_name(l, name) &&
-	    identity_is_server(SSL_get0_peer_certificate(l->ssl), name);
+	if (cert == NULL || l->role == IDENTITY_CLIENT)
+		return false;
+	if (strs_has(&l->proven, name))
+		return true;
+	if (strs_has(&l->disproven, name))
+		return false;
+	proven = peer_has_name(l, name) && identity_is_server(cert, name);
+	if (l->proven.n + l->disproven.n < VERDICTS_MAX)
+		strs_add(proven ? &l->proven : &l->disproven, name);
+	return proven;
 }
 
 bool

@@ -5,6 +5,7 @@
 #include <bsd/string.h>
 #include <netinet/in.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -463,6 +464,48 @@ START_TEST(accepts_in_both_directions)
 }
 END_TEST
 
+static size_t	extensions_parsed;
+
+/* This replaces libcrypto's function, to count its calls. */
+void *
+X509_get_ext_d2i(const X509 *cert, int nid, int *critical, int *position)
+{
+	extensions_parsed++;
+	return X509V3_get_d2i(X509_get0_extensions(cert), nid, critical,
+	    position);
+}
+
+/* The caller's certificate, and the position of the name that it proves. */
+static const struct { const char *cert; size_t proves; } callers[] = {
+	{ "server", 0 }, { "elsewhere", 1 }, { "client", SIZE_MAX }
+};
+
+START_TEST(repeated_calls_do_not_parse_the_certificate)
+{
+	static const char *const names[] = {
+		"server.dc1.consul", "server.dc9.consul", "server.dc1.other"
+	};
+	struct world	w;
+	size_t		first = 0;
+
+	world_init(&w);
+	load(&w.server, "ca", "server", true, true, true);
+	load(&w.client, "ca", callers[_i].cert, true, true, true);
+	dial(&w, RPC_TYPE_MULTIPLEX);
+	run(&w, both_up);
+	for (int round = 0; round < 3; round++) {
+		for (size_t i = 0; i < NELEM(names); i++)
+			ck_assert(tls_layer_is_server(stream_layer(w.in.stream),
+			    names[i]) == (i == callers[_i].proves));
+		if (round == 0)
+			first = extensions_parsed;
+	}
+	ck_assert_uint_gt(first, 0);
+	ck_assert_uint_eq(extensions_parsed, first);
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(a_client_that_verifies_nothing_sends_its_intermediate)
 {
 	struct world	w;
@@ -854,6 +897,8 @@ main(void)
 	tcase_add_test(t, a_ca_alone_encrypts_to_those_who_offer_it);
 	tcase_add_loop_test(t, refuses_with_the_reason, 0, NELEM(refusals));
 	tcase_add_loop_test(t, accepts_in_both_directions, 0, NELEM(accepted));
+	tcase_add_loop_test(t, repeated_calls_do_not_parse_the_certificate, 0,
+	    NELEM(callers));
 	tcase_add_test(t,
 	    a_client_that_verifies_nothing_sends_its_intermediate);
 	tcase_add_test(t, a_client_backs_off_from_a_full_queue);
