@@ -112,7 +112,7 @@ has_work(const struct disk *d)
 }
 
 static void
-step_begin(struct disk *d)
+step_begin(struct disk *d, bool thorough)
 {
 	struct log_step	*s = &d->step;
 
@@ -121,6 +121,7 @@ step_begin(struct disk *d)
 		log_meta_encode(&s->meta, &d->meta);
 	d->meta_due = d->step_due = s->meta_stored = false;
 	s->displaced = d->displaced;
+	s->thorough = thorough;
 	s->install = d->install;
 	d->install = NULL;
 	if ((s->frame = TAILQ_FIRST(&d->frames)) == NULL)
@@ -141,7 +142,7 @@ step_work(void *arg)
 		d->step.fault = (struct disk_fault){ .verb = "find" };
 		return ESTALE;
 	}
-	error = log_files_verify(&d->files, d->dir) ?
+	error = log_files_verify(&d->files, d->dir, d->step.thorough) ?
 	    log_files_step(&d->files, &d->step) : ESTALE;
 	if (error != 0)
 		d->step.fault = d->files.fault;
@@ -216,7 +217,9 @@ step_start(void *arg)
 
 	if (d->writer == NULL || d->stepping || !has_work(d))
 		return;
-	step_begin(d);
+	step_begin(d, d->error != 0 || ev_now(d->ev) >= d->thorough_ms);
+	if (d->step.thorough)
+		d->thorough_ms = ev_now(d->ev) + VERIFY_MS;
 	d->stepping = true;
 	disk_run(d, step_work, on_step, d);
 }
@@ -351,7 +354,7 @@ disk_sync(struct disk *d, char *err, size_t errlen)
 	if (disk_in_memory(d))
 		return 0;
 	do {
-		step_begin(d);
+		step_begin(d, true);
 		(void)step_end(d, step_work(d));
 	} while (d->error == 0 && has_work(d));
 	if (d->error == 0)

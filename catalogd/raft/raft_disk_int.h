@@ -15,6 +15,7 @@
 #define CATALOGD_RAFT_DISK_INT_H
 
 #include <bsd/sys/queue.h>
+#include <time.h>
 
 #include "catalogd/raft/raft_disk.h"
 
@@ -69,6 +70,8 @@ struct log_files {
 	uint8_t		*tail;		/* last record, to be written again */
 	size_t		 tail_len;
 	bool		 reserve_due;
+	/* The directory's ctime when all segments were found, or zero. */
+	struct timespec	 verified;
 	struct disk_fault fault;	/* of the last failure */
 };
 
@@ -105,6 +108,7 @@ struct log_step {
 	struct frame_job	*frame;
 	bool			 meta_stored;	/* even if a later part failed */
 	bool			 displaced;	/* so nothing is written */
+	bool			 thorough;	/* see log_files_verify() */
 	bool			 meta_damaged;	/* after the step */
 	struct disk_damage	 damage;	/* after the step */
 	struct disk_fault	 fault;
@@ -136,6 +140,7 @@ struct disk {
 	struct disk_damage damage;
 	struct ev_timer	*timer;		/* starts a step after a pause */
 	bool		 step_due;	/* even if it has nothing to write */
+	uint64_t	 thorough_ms;	/* when a thorough step is due */
 	bool		 displaced;	/* see disk_set_displaced() */
 
 	bool		 probing;	/* The writer is running a probe. */
@@ -165,9 +170,10 @@ void disk_describe(const struct disk *, const struct disk_fault *, int error,
 /*
  * raft_disk_verify.c.  Blocks.  Returns false if a start would not find a file
  * as it was written, after it has set the fault of the struct log_files.  A file
- * that can be repaired is only marked as damaged.
+ * that can be repaired is only marked as damaged.  Unless thorough is set, a
+ * segment before the last can be truncated without being marked.
  */
-bool log_files_verify(struct log_files *, const char *dir);
+bool log_files_verify(struct log_files *, const char *dir, bool thorough);
 /* Returns the newest segment that is marked, or else a marked snapshot. */
 struct disk_damage log_files_damage(const struct log_files *);
 

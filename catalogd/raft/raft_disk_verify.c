@@ -12,7 +12,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <unistd.h>
+
+#include "common/base/duration.h"
+
+/* Two changes within this time can leave the same ctime. */
+#define TICK_NS		(50 * NS_PER_MS)
+#define COARSE_TICK_NS	(3 * NS_PER_S)	/* if a ctime is in whole seconds */
 
 /*
  * Returns true if the name is missing, or is not the file that fd has open.  fd
@@ -57,11 +64,68 @@ report_lost(struct log_files *f, const char *name)
 	return false;
 }
 
-bool
-log_files_verify(struct log_files *f, const char *dir)
+/* Returns the directory's ctime if any later change will alter it, or zero. */
+static struct timespec
+settled_ctime(int dirfd)
 {
-	char	name[DISK_NAME_MAX];
+	struct timespec	now;
+	struct stat	st;
+	int64_t		age_ns;
 
+	if (clock_gettime(CLOCK_REALTIME, &now) == -1 ||
+	    fstat(dirfd, &st) == -1 ||
+	    ckd_mul(&age_ns, now.tv_sec - st.st_ctim.tv_sec, NS_PER_S) ||
+	    ckd_add(&age_ns, age_ns, now.tv_nsec - st.st_ctim.tv_nsec) ||
+	    age_ns < (st.st_ctim.tv_nsec != 0 ? TICK_NS : COARSE_TICK_NS))
+		return (struct timespec){};
+	return st.st_ctim;
+}
+
+static bool
+verify_segment(struct log_files *f, size_t i)
+{
+	struct segment	*s = &f->seg[i];
+	const int	 fd = i == f->nseg - 1 ? f->segfd : -1;
+	char		 name[DISK_NAME_MAX];
+
+	/* These are about to be removed, or to be written again. */
+	if (s->size == 0 || (i == f->nseg - 1 && f->tail != NULL))
+		return true;
+	disk_segment_name(name, sizeof(name), s->first);
+	if (is_lost(f->dirfd, name, s->size, fd,
+	    f->repairs ? &s->damaged : NULL) ||
+	    (!s->damaged && is_overwritten(fd, s)))
+		return report_lost(f, name);
+	return true;
+}
+
+/*
+ * Verifies the segments before the last.  None can be removed or replaced
+ * without a change of the directory.  One can be truncated, but that stops no
+ * write if it can be repaired.
+ */
+static bool
+verify_older_segments(struct log_files *f, bool thorough)
+{
+	const struct timespec	changed = settled_ctime(f->dirfd);
+
+	if (!thorough && f->repairs && changed.tv_sec != 0 &&
+	    changed.tv_sec == f->verified.tv_sec &&
+	    changed.tv_nsec == f->verified.tv_nsec)
+		return true;
+	f->verified = (struct timespec){};
+	for (size_t i = 0; i + 1 < f->nseg; i++)
+		if (!verify_segment(f, i))
+			return false;
+	f->verified = changed;
+	return true;
+}
+
+bool
+log_files_verify(struct log_files *f, const char *dir, bool thorough)
+{
+	if (f->dirfd == -1)	/* The log is in memory. */
+		return true;
 	if (is_lost(AT_FDCWD, dir, 0, f->dirfd, NULL))
 		return report_lost(f, "");
 	if (f->has_meta && is_lost(f->dirfd, "meta", 1, -1,
@@ -71,20 +135,9 @@ log_files_verify(struct log_files *f, const char *dir)
 	    is_lost(f->dirfd, f->snapshot, f->snapshot_size, -1,
 	    f->repairs ? &f->snapshot_damaged : NULL))
 		return report_lost(f, f->snapshot);
-	for (size_t i = 0; i < f->nseg; i++) {
-		struct segment	*s = &f->seg[i];
-		int		 fd = i == f->nseg - 1 ? f->segfd : -1;
-
-		/* These are about to be removed, or to be written again. */
-		if (s->size == 0 || (i == f->nseg - 1 && f->tail != NULL))
-			continue;
-		disk_segment_name(name, sizeof(name), s->first);
-		if (is_lost(f->dirfd, name, s->size, fd,
-		    f->repairs ? &s->damaged : NULL) ||
-		    (!s->damaged && is_overwritten(fd, s)))
-			return report_lost(f, name);
-	}
-	return true;
+	if (f->nseg > 1 && !verify_older_segments(f, thorough))
+		return false;
+	return f->nseg == 0 || verify_segment(f, f->nseg - 1);
 }
 
 struct disk_damage
