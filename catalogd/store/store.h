@@ -256,6 +256,7 @@ const struct store_index *store_index(const struct store *);
 uint64_t store_service_index(const struct store *, const char *service);
 size_t store_count_nodes(const struct store *);
 size_t store_count_services(const struct store *);	/* instances */
+size_t store_count_names(const struct store *);		/* of services */
 size_t store_count_checks(const struct store *);
 /* Returns how many rows all walks have visited, as a measure of their work. */
 uint64_t store_count_visits(const struct store *);

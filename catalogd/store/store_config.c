@@ -64,6 +64,12 @@ store_config_next(const struct store *s, const char *kind,
 	    &row->e : NULL;
 }
 
+size_t
+store_count_config(const struct store *s, const struct config_kind *kind)
+{
+	return s->nconfig[kind - config_kinds];
+}
+
 uint64_t
 store_config_index(const struct store *s)
 {
@@ -90,10 +96,12 @@ row_swap(struct store *s, struct config_row *out, struct config_row *in)
 	if (out != NULL) {
 		RB_REMOVE(config_tree, &s->config, out);
 		config_index_remove(s, out);
+		s->nconfig[config_kind(out->e.kind) - config_kinds]--;
 	}
 	if (in != NULL) {
 		RB_INSERT(config_tree, &s->config, in);
 		config_index_add(s, in);
+		s->nconfig[config_kind(in->e.kind) - config_kinds]++;
 	}
 	s->config_valid = false;
 }

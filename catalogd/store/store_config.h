@@ -34,6 +34,8 @@ void store_import_intentions(struct store *, uint64_t index, const uint8_t *txn,
 
 /* Returns the index of the last change of any entry, or 0. */
 uint64_t store_config_index(const struct store *);
+/* Returns the number of entries of a row of config_kinds[]. */
+size_t store_count_config(const struct store *, const struct config_kind *);
 /* Returns an entry or NULL.  Names compare without regard to case. */
 const struct config_entry *store_config(const struct store *, const char *kind,
     const char *name);

@@ -43,6 +43,12 @@ store_count_services(const struct store *s)
 }
 
 size_t
+store_count_names(const struct store *s)
+{
+	return s->nsets;
+}
+
+size_t
 store_count_checks(const struct store *s)
 {
 	return s->nchecks;

@@ -11,12 +11,14 @@
 
 #include "common/base/util.h"
 
+/* The bit fields keep a node at 40 bytes.  No request holds a longer key. */
 struct trie_node {
 	struct trie_node	*parent;
 	void			*child[2];
 	uint64_t		 max;
-	uint32_t		 byte;
-	uint8_t			 mask;		/* the one bit that is tested */
+	uint32_t		 leaves;	/* under it */
+	uint32_t		 byte : 29;
+	uint32_t		 bit : 3;	/* that is tested; 7 comes first */
 };
 
 static bool
@@ -40,13 +42,19 @@ node_ref(struct trie_node *n)
 static int
 side(const struct trie_node *n, const char *key, size_t len)
 {
-	return n->byte < len && ((uint8_t)key[n->byte] & n->mask) != 0;
+	return n->byte < len && ((uint8_t)key[n->byte] >> n->bit & 1) != 0;
 }
 
 static uint64_t
 max_of(void *p)
 {
 	return is_node(p) ? as_node(p)->max : ((struct trie_leaf *)p)->index;
+}
+
+static uint32_t
+leaves_of(void *p)
+{
+	return is_node(p) ? as_node(p)->leaves : p != NULL;
 }
 
 static struct trie_leaf *
@@ -112,6 +120,12 @@ trie_init(struct trie *t)
 	t->root = NULL;
 }
 
+size_t
+trie_count(const struct trie *t)
+{
+	return leaves_of(t->root);
+}
+
 struct trie_leaf *
 trie_find(const struct trie *t, const char *key)
 {
@@ -143,18 +157,20 @@ trie_insert(struct trie *t, struct trie_leaf *l)
 	diff = (uint8_t)key[i] ^ (uint8_t)other[i];
 	n = xcalloc(1, sizeof(*n));
 	n->byte = (uint32_t)i;
-	n->mask = (uint8_t)(1u << (31 - __builtin_clz(diff)));
+	n->bit = (uint32_t)(31 - __builtin_clz(diff));
 
 	/* On every way down the tested bits come in order of their position. */
 	at = &t->root;
 	while ((x = as_node(*at)) != NULL && (x->byte < n->byte ||
-	    (x->byte == n->byte && x->mask > n->mask))) {
+	    (x->byte == n->byte && x->bit > n->bit))) {
+		x->leaves++;
 		n->parent = x;
 		at = &x->child[side(x, key, len)];
 	}
 	n->child[side(n, key, len)] = l;
 	n->child[!side(n, key, len)] = *at;
 	n->max = max_of(*at);
+	n->leaves = leaves_of(*at) + 1;
 	set_parent(*at, n);
 	l->parent = n;
 	*at = node_ref(n);
@@ -174,6 +190,8 @@ take_out(struct trie *t, void *p, struct trie_node *parent)
 	brother = parent->child[parent->child[0] == p];
 	*slot_of(t, parent->parent, node_ref(parent)) = brother;
 	set_parent(brother, parent->parent);
+	for (struct trie_node *n = parent->parent; n != NULL; n = n->parent)
+		n->leaves -= leaves_of(p);
 	raise_up(parent->parent);
 	free(parent);
 }

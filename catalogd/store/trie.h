@@ -24,6 +24,8 @@ struct trie {
 };
 
 void trie_init(struct trie *);
+/* Returns the number of keys, in constant time. */
+size_t trie_count(const struct trie *);
 struct trie_leaf *trie_find(const struct trie *, const char *key);
 /*
  * Inserts a leaf whose key and index are set, and whose key is not there yet.

@@ -1,6 +1,8 @@
 /*
  * The tree of keys beside a plain list: the same keys, order, maxima.
  */
+#include <sys/mman.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +64,7 @@ ck_prefix(struct trie *t, struct item *items, const char *prefix)
 	}
 	ck_assert_ptr_null(l);
 	ck_assert_uint_eq(trie_prefix_index(t, prefix), max);
+	ck_assert_uint_eq(trie_count(t), listed(items, "", want));
 }
 
 static void
@@ -157,9 +160,11 @@ START_TEST(what_begins_alike_is_cut_out_at_once)
 			if (items[j].in && strncmp(items[j].key, prefixes[i],
 			    strlen(prefixes[i])) == 0) {
 				items[j].in = false;
+				ck_assert_uint_gt(trie_count(&out), 0);
 				trie_remove(&out, &items[j].leaf);
 			}
 		ck_assert_ptr_null(out.root);
+		ck_assert_uint_eq(trie_count(&out), 0);
 		ck_prefix(&t, items, "");
 		ck_prefix(&t, items, "b");
 	}
@@ -167,6 +172,32 @@ START_TEST(what_begins_alike_is_cut_out_at_once)
 }
 END_TEST
 
-UNIT_MAIN("catalogd_trie", is_what_a_list_would_be,
+START_TEST(counting_reads_no_key)
+{
+	const size_t size = KEYS * sizeof(struct item);
+	struct item *items = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct item *all[KEYS];
+	struct trie t, out;
+	struct rng rng;
+	size_t n;
+
+	ck_assert_ptr_ne(items, MAP_FAILED);
+	rng_seed(&rng, 13);
+	trie_init(&t);
+	for (uint64_t i = 1; i < 2000; i++)
+		change_one(&t, items, &rng, i);
+	n = listed(items, "", all);
+	ck_assert_int_eq(mprotect(items, size, PROT_NONE), 0);
+	ck_assert_uint_eq(trie_count(&t), n);
+	ck_assert_int_eq(mprotect(items, size, PROT_READ | PROT_WRITE), 0);
+	trie_cut(&t, "", &out);
+	for (size_t i = 0; i < n; i++)
+		trie_remove(&out, &all[i]->leaf);
+	munmap(items, size);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_trie", is_what_a_list_would_be, counting_reads_no_key,
     what_begins_alike_is_cut_out_at_once,
     steps_past_what_begins_alike)

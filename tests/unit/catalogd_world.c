@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -165,6 +166,20 @@ world_clear(struct world *w)
 	schema_clear(&conf_catalog_schema, &w->conf);
 }
 
+/* The gauge of blocking queries must equal the length of their list. */
+static void
+assert_blocked_calls_are_counted(const struct server *srv)
+{
+	const struct server_call	*c;
+	size_t				 n = 0;
+
+	if (srv == NULL)
+		return;
+	TAILQ_FOREACH(c, &srv->list[CALL_BLOCKED], entry)
+		n++;
+	ck_assert_uint_eq(srv->nblocked, n);
+}
+
 void
 world_run(struct world *w, uint64_t ms)
 {
@@ -181,6 +196,7 @@ world_run(struct world *w, uint64_t ms)
 	 */
 	while (unit_loop(w->ev, 0))
 		continue;
+	assert_blocked_calls_are_counted(w->srv);
 }
 
 void

@@ -44,6 +44,7 @@ call_free(struct server_call *c)
 	watch_drop(c);
 	fair_queue_remove(&c->queued);
 	TAILQ_REMOVE(&c->srv->list[c->state], c, entry);
+	c->srv->nblocked -= c->state == CALL_BLOCKED;
 	ev_timer_free(c->timer);
 	if (c->judging != NULL)
 		rights_wait_cancel(c->judging);

@@ -70,6 +70,8 @@ call_move(struct server_call *c, enum call_state to)
 	struct server *srv = c->srv;
 
 	TAILQ_REMOVE(&srv->list[c->state], c, entry);
+	srv->nblocked -= c->state == CALL_BLOCKED;
+	srv->nblocked += to == CALL_BLOCKED;
 	fair_queue_remove(&c->queued);
 	if (to == CALL_QUEUED) {
 		call_enqueue(c);
@@ -132,6 +134,7 @@ calls_requeue_first(struct server *srv, enum call_state state)
 
 	while ((c = TAILQ_LAST(&srv->list[state], server_calls)) != NULL) {
 		TAILQ_REMOVE(&srv->list[state], c, entry);
+		srv->nblocked -= state == CALL_BLOCKED;
 		c->state = CALL_QUEUED;
 		TAILQ_INSERT_HEAD(&srv->list[CALL_QUEUED], c, entry);
 		fair_queue_prepend(choose_queue(c, false), c->client,
