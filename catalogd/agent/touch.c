@@ -6,6 +6,14 @@
 #include "catalogd/agent/alias_index.h"
 #include "catalogd/agent/touch.h"
 
+static void
+raise_version(struct agent *a, struct local_service *s)
+{
+	s->version = ++a->gen;
+	if (a->on_version != NULL)
+		a->on_version(s->svc.id, a->on_version_arg);
+}
+
 void
 agent_service_touch(struct agent *a, struct local_service *s)
 {
@@ -13,7 +21,8 @@ agent_service_touch(struct agent *a, struct local_service *s)
 	s->failures = 0;
 	if (a->by != NULL)
 		str_set(&s->by, a->by);
-	a->service_gen = s->gen = s->version = ++a->gen;
+	raise_version(a, s);
+	a->service_gen = s->gen = s->version;
 	agent_ports_update(a, s);
 	alias_service_changed(a, s->svc.id);
 	a->ops.changed(a->ops.arg);
@@ -68,7 +77,7 @@ agent_service_tags(struct agent *a, struct local_service *s,
 
 	strs_clear(&s->svc.tags);
 	strs_copy(&s->svc.tags, tags);
-	s->version = ++a->gen;
+	raise_version(a, s);
 	agent_own_service(a, s);
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 		if (!c->deleted) {

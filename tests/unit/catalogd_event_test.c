@@ -190,7 +190,6 @@ START_TEST(ring_keeps_the_last_256_once_each)
 	    "00000000-0000-0000-0000-000000000299");
 	ck_assert(!add(l, 100));
 	ck_assert(add(l, 43));		/* forgotten, so new */
-	ck_assert_uint_eq(l->gen, 301);
 	user_events_clear(l);
 	free(l);
 }

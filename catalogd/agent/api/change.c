@@ -128,6 +128,7 @@ api_answer_when_synced(struct api_request *r, int rc)
 	else {
 		w = api_wait(r, &write_kind, r->now + SYNCED_MS);
 		w->owner = xstrdup(r->owner);
+		wait_set_topic(&w->base, WAIT_SYNC, "");
 	}
 	return 0;
 }
@@ -273,7 +274,8 @@ conclude(struct agent_change *c, int rc, uint64_t now)
 	change_free(c);
 	if (w != NULL && rc == 0) {
 		w->owner = xstrdup(r.owner);
-		w->base.until = now + SYNCED_MS;
+		wait_set_deadline(&w->base, now + SYNCED_MS);
+		wait_set_topic(&w->base, WAIT_SYNC, "");
 		r.api->ops.push(r.api->ops.arg);
 	} else if (w != NULL) {
 		agent_api_cancel(&w->base);

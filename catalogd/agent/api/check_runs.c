@@ -133,7 +133,6 @@ runs_finish(void *arg, uint64_t now)
 {
 	struct runs_wait	*w = arg;
 	struct agent_api	*api = w->base.api;
-	struct agent_wait	*other;
 	struct api_request	 r;
 	char			*id;
 
@@ -144,10 +143,8 @@ runs_finish(void *arg, uint64_t now)
 	if (runs_answer(&r, id) == -1)
 		api_error(&r);
 	free(id);
-	TAILQ_FOREACH(other, &api->waits, entry)
-		if (other->kind->over == runs_over)
-			return;
-	schema_clear(&msg_check_runs_schema, &api->runs);
+	if (waits_next(&api->waits, WAIT_CHECK_RUNS, NULL) == NULL)
+		schema_clear(&msg_check_runs_schema, &api->runs);
 }
 
 static void
@@ -173,6 +170,7 @@ on_agent_check_runs(struct api_request *r)
 	w = api_wait(r, &runs_kind, r->now + ASK_MS);
 	w->id = xstrdup(str_or(q->id, ""));
 	w->gen = r->api->runs_gen;
+	wait_set_topic(&w->base, WAIT_CHECK_RUNS, "");
 	return 0;
 }
 
@@ -183,4 +181,5 @@ agent_api_runs(struct agent_api *api, struct msg_check_runs *m)
 	api->runs = *m;
 	memset(m, 0, sizeof(*m));
 	api->runs_gen++;
+	waits_wake(&api->waits, WAIT_CHECK_RUNS, NULL);
 }

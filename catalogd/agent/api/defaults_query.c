@@ -32,6 +32,8 @@ static const struct query_pace pace = { 200, 5000, 10000, false };
 struct defaults_queries {
 	TAILQ_HEAD(, defaults_owner) owners;
 	uint64_t		 gen;		/* service_gen, when reviewed */
+	uint64_t		 due_ms;	/* no query starts earlier */
+	size_t			 nfirst;	/* queries that have `first` set */
 };
 
 struct defaults_owner {
@@ -83,8 +85,17 @@ decode(const struct defaults_query *q, const uint8_t *body, size_t len,
 }
 
 static void
+set_first(struct defaults_query *q, bool first)
+{
+	q->api->defaults->nfirst -= q->first;
+	q->api->defaults->nfirst += first;
+	q->first = first;
+}
+
+static void
 end_turn(struct defaults_query *q)
 {
+	q->api->defaults->due_ms = 0;
 	q->call = NULL;
 	q->owner->open[q->blocks]--;
 	TAILQ_REMOVE(&q->owner->queries, q, entry);
@@ -103,7 +114,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 
 	end_turn(q);
 	q->owner->received += len;
-	q->first = false;
+	set_first(q, false);
 	a->ops.changed(a->ops.arg);
 	if (s == NULL || s->gen != q->gen) {
 		/* It is asked again for the new registration. */
@@ -191,7 +202,7 @@ query_update(struct defaults_query *q, struct local_service *s)
 	q->request = request;
 	query_loop_init(&q->loop, &pace);
 	q->next_ms = 0;
-	q->first = true;
+	set_first(q, true);
 }
 
 static void
@@ -199,6 +210,7 @@ query_free(struct defaults_query *q)
 {
 	TAILQ_REMOVE(&q->owner->queries, q, entry);
 	q->owner->nqueries--;
+	set_first(q, false);
 	query_stop(q);
 	free(q->id);
 	free(q);
@@ -305,6 +317,7 @@ review(struct agent_api *api)
 	struct local_service	*s;
 
 	api->defaults->gen = api->agent->service_gen;
+	api->defaults->due_ms = 0;
 	TAILQ_FOREACH(o, &api->defaults->owners, entry)
 		owner_review(api->agent, o);
 	RB_FOREACH(s, local_services, &api->agent->services)
@@ -332,6 +345,8 @@ agent_defaults_run(struct agent_api *api, uint64_t now)
 
 	if (needs_review(api))
 		review(api);
+	if (now < api->defaults->due_ms)
+		return api->defaults->due_ms;
 	TAILQ_FOREACH(o, &api->defaults->owners, entry) {
 		/* The analyzer misses that TAILQ_REMOVE changes the head. */
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
@@ -339,7 +354,7 @@ agent_defaults_run(struct agent_api *api, uint64_t now)
 		if (at < next)
 			next = at;
 	}
-	return next;
+	return api->defaults->due_ms = next;
 }
 
 bool
@@ -348,6 +363,8 @@ agent_defaults_pending(const struct agent_api *api, const char *owner)
 	const struct defaults_owner	*o;
 	const struct defaults_query	*q;
 
+	if (api->defaults->nfirst == 0)
+		return needs_review(api);
 	TAILQ_FOREACH(o, &api->defaults->owners, entry) {
 		if (owner != NULL && strcmp(o->name, owner) != 0)
 			continue;

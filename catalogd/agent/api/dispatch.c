@@ -11,10 +11,9 @@
 #include "catalogd/agent/api/shared_call.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/write_order.h"
+#include "catalogd/ports/ports.h"
 #include "common/types/connect.h"
 #include "common/types/errors.h"
-
-#define ASKING_MS	100	/* poll interval for an unresolved token */
 
 static const struct handler {
 	struct schema	*request;
@@ -25,6 +24,15 @@ static const struct handler {
 #include "common/privsep/method.def"
 };
 
+static void
+on_version(const char *id, void *arg)
+{
+	struct agent_api	*api = arg;
+
+	waits_wake(&api->waits, WAIT_SERVICE, id);
+	waits_wake(&api->waits, WAIT_EXPOSED, id);
+}
+
 struct agent_api *
 agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 {
@@ -32,7 +40,9 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 
 	api->agent = a;
 	api->ops = *ops;
-	TAILQ_INIT(&api->waits);
+	a->on_version = on_version;
+	a->on_version_arg = api;
+	waits_init(&api->waits);
 	agent_leaves_init(api);
 	agent_defaults_init(api);
 	api_changes_init(api);
@@ -48,7 +58,8 @@ agent_api_free(struct agent_api *api)
 
 	if (api == NULL)
 		return;
-	while ((w = TAILQ_FIRST(&api->waits)) != NULL)
+	api->agent->on_version = NULL;
+	while ((w = waits_first_due(&api->waits)) != NULL)
 		agent_api_cancel(w);
 	api_changes_free(api);
 	shared_copies_free(api);
@@ -142,8 +153,8 @@ finish(struct agent_wait *w, uint64_t now)
 
 	if (w->reads)
 		found = api->ops.judge(w->secret, &acl, &why, api->ops.arg);
-	w->asking = found == RIGHTS_ASKING;
-	if (w->asking)
+	wait_set_asking(w, found == RIGHTS_ASKING, now);
+	if (found == RIGHTS_ASKING)
 		return false;
 	if (found == RIGHTS_REFUSED) {
 		api_resume(w, now, &r);
@@ -161,6 +172,40 @@ finish(struct agent_wait *w, uint64_t now)
 	return true;
 }
 
+/* Wakes the topics whose sources do not report their changes. */
+static void
+wake_polled(struct agent_api *api)
+{
+	const uint64_t	ports = ports_changes(api->agent->ports);
+
+	if (api->ports_seen != ports)
+		waits_wake(&api->waits, WAIT_EXPOSED, NULL);
+	api->ports_seen = ports;
+	if (api->ops.is_cut_off != NULL && api->ops.is_cut_off(api->ops.arg))
+		waits_wake(&api->waits, WAIT_CUT_OFF, NULL);
+	waits_wake(&api->waits, WAIT_SYNC, NULL);
+	waits_wake(&api->waits, WAIT_TOKEN, NULL);
+}
+
+/* Returns true if a wait was over, because its response can affect others. */
+static bool
+examine_woken(struct agent_api *api, uint64_t now)
+{
+	struct agent_wait	*w;
+	bool			 finished = false;
+
+	wake_polled(api);
+	waits_wake_due(&api->waits, now);
+	while ((w = waits_take_woken(&api->waits)) != NULL) {
+		if (w->kind->over != NULL ? w->kind->over(w, now) :
+		    now >= w->until)
+			finished |= finish(w, now);
+		else
+			wait_set_asking(w, false, now);
+	}
+	return finished;
+}
+
 uint64_t
 agent_api_run(struct agent_api *api, uint64_t now)
 {
@@ -174,17 +219,9 @@ agent_api_run(struct agent_api *api, uint64_t now)
 		next = copies;
 	if (defaults < next)
 		next = defaults;
-again:
-	/* A response can cancel another wait, so start over. */
-	TAILQ_FOREACH(w, &api->waits, entry)
-		if ((w->kind->over != NULL ? w->kind->over(w, now) :
-		    now >= w->until) && finish(w, now))
-			goto again;
-	TAILQ_FOREACH(w, &api->waits, entry) {
-		if (w->asking && now + ASKING_MS < next)
-			next = now + ASKING_MS;
-		else if (!w->asking && w->until < next)
-			next = w->until;
-	}
+	while (examine_woken(api, now))
+		continue;
+	if ((w = waits_first_due(&api->waits)) != NULL && w->entry.due_ms < next)
+		next = w->entry.due_ms;
 	return next;
 }

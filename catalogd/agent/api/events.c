@@ -99,7 +99,6 @@ on_agent_event_fire(struct api_request *r)
 struct list_wait {
 	struct agent_wait	 base;
 	struct agent_event_list	 list;
-	uint64_t		 gen;	/* the events' last seen generation */
 };
 
 /*
@@ -150,13 +149,9 @@ list_over(void *arg, uint64_t now)
 
 	if (now >= w->base.until)
 		return true;
-	if (w->gen == w->base.api->events.gen)
-		return false;
 	collect(&w->base.api->events, w->list.name, w->base.acl, &a);
 	same = a.index == w->list.index;
 	free(a.events.item);
-	if (same)
-		w->gen = w->base.api->events.gen;
 	return !same;
 }
 
@@ -199,7 +194,7 @@ on_agent_event_list(struct api_request *r)
 	api_judge_again(&w->base, r);
 	w->list = *q;
 	memset(q, 0, sizeof(*q));
-	w->gen = r->api->events.gen;
+	wait_set_topic(&w->base, WAIT_EVENTS, "");
 	return 0;
 }
 
@@ -231,7 +226,8 @@ agent_api_event(struct agent_api *api, const struct msg_event *m)
 	if (strcmp(str_or(e.name, ""), REMOTE_EXEC) == 0)
 		log_info("event %s: ignored: remote execution is not "
 		    "supported", e.name);
-	else if (user_event_for(&e, api->agent))
-		(void)user_events_add(&api->events, &e);
+	else if (user_event_for(&e, api->agent) &&
+	    user_events_add(&api->events, &e))
+		waits_wake(&api->waits, WAIT_EVENTS, NULL);
 	schema_clear(&user_event_schema, &e);
 }

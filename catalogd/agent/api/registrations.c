@@ -421,6 +421,7 @@ wait_for_hash(struct api_request *r, const struct agent_id *id)
 	w->id = xstrdup(id->id);
 	w->hash = xstrdup(id->hash);
 	w->exposed = id->exposed;
+	wait_set_topic(&w->base, w->exposed ? WAIT_EXPOSED : WAIT_SERVICE, w->id);
 	str_set(&w->default_metrics, id->default_metrics);
 }
 

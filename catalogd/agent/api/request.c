@@ -34,7 +34,7 @@ api_wait(struct api_request *r, const struct wait_kind *kind, uint64_t until)
 	w->acl = acl_hold(r->acl);
 	w->fn = r->fn;
 	w->arg = r->arg;
-	TAILQ_INSERT_TAIL(&r->api->waits, w, entry);
+	waits_add(w);
 	r->wait = w;
 	return w;
 }
@@ -64,11 +64,11 @@ api_resume(struct agent_wait *w, uint64_t now, struct api_request *r)
 void
 agent_api_cancel(struct agent_wait *w)
 {
+	waits_remove(w);
 	if (w->call != NULL)
 		w->api->ops.cancel(w->call, w->api->ops.route);
 	if (w->kind->clear != NULL)
 		w->kind->clear(w);
-	TAILQ_REMOVE(&w->api->waits, w, entry);
 	acl_drop(w->acl);
 	free(w->secret);
 	free(w);

@@ -9,6 +9,7 @@
 #include "catalogd/agent/api/api.h"
 #include "catalogd/agent/api/stray_heartbeats.h"
 #include "catalogd/agent/api/user_event.h"
+#include "catalogd/agent/api/waits.h"
 #include "common/base/duration.h"
 
 #define API_WAIT_MAX_NS	(600 * NS_PER_S)
@@ -19,19 +20,20 @@
  *	api_wait() --- over() ---> judged again --- answer() ---> gone
  *	               no: stays   servers are being asked: stays
  *	                           refused: the error is the answer
+ *
+ * over() runs only at the deadline, and when the wait's topic is woken (waits.h).
  */
 struct agent_wait {
-	TAILQ_ENTRY(agent_wait)	 entry;
+	struct wait_entry	 entry;
 	const struct wait_kind	*kind;
 	struct agent_api	*api;
-	uint64_t		 until;
+	uint64_t		 until;		/* see wait_set_deadline() */
 	call_fn			*fn;
 	void			*arg;
 	void			*call;		/* an RPC, cancelled with it */
 	const struct acl	*acl;		/* the caller's, referenced */
 	char			*secret;
 	bool			 reads;		/* Authorize it again later. */
-	bool			 asking;	/* its token is unresolved */
 };
 
 /* A method's own struct for a wait begins with a struct agent_wait. */
@@ -39,7 +41,7 @@ struct wait_kind {
 	size_t	 size;
 	/* If this is NULL, the wait lasts until `until`. */
 	bool	(*over)(void *wait, uint64_t now);
-	/* It calls api_resume(), or sets a later `until`. */
+	/* It calls api_resume(), or sets a later deadline. */
 	void	(*answer)(void *wait, uint64_t now);
 	void	(*clear)(void *wait);			/* may be NULL */
 };
@@ -47,7 +49,8 @@ struct wait_kind {
 struct agent_api {
 	struct agent		*agent;
 	struct agent_api_ops	 ops;
-	TAILQ_HEAD(, agent_wait) waits;
+	struct waits		 waits;
+	uint64_t		 ports_seen;	/* ports_changes() at the last run */
 	struct changes		*changes;
 	struct write_order	*order;
 	struct leaves		*leaves;

@@ -131,7 +131,7 @@ on_rows(struct shared_call *c, const struct shared_response *rows)
 		hash = agent_service_hash(c->base.api->agent,
 		    rows->services.item);
 	if (hash != NULL && strcmp(hash, c->hash) == 0) {
-		c->base.until = now_ms(c) + POLL_MS;
+		wait_set_deadline(&c->base, now_ms(c) + POLL_MS);
 		c->end_ms = c->base.until + CALL_MS;
 	} else
 		run_local(c, rows);
@@ -197,7 +197,7 @@ on_failure(struct shared_call *c, enum call_status status, const char *error)
 	    now_ms(c) + RETRY_MS < c->end_ms && c->body.n <= RETRY_BYTES) {
 		c->uncertain |= lost;
 		c->route.read.allow_stale = true;
-		c->base.until = now_ms(c) + RETRY_MS;
+		wait_set_deadline(&c->base, now_ms(c) + RETRY_MS);
 	} else if (status == CALL_TIMEOUT)
 		finish(c, CALL_FAILED, ERR_NO_LEADER " has responded in time; "
 		    "shared registrations need a quorum", NULL, 0);
@@ -241,7 +241,7 @@ send_call(struct shared_call *c)
 
 	ms = c->end_ms > now ? c->end_ms - now : 1;
 	if (now < c->hold_end_ms)
-		c->base.until = c->hold_end_ms;
+		wait_set_deadline(&c->base, c->hold_end_ms);
 	if (c->way == SHARED_WAY_READ)
 		c->base.call = ops->forward("Shared.List", &shared_query_schema,
 		    &c->route.read, c->route.read.allow_stale ? ms : OPTIONAL_MS,
@@ -298,15 +298,15 @@ on_due(void *arg, uint64_t now)
 	}
 	/* The hold has ended during an attempt, which goes on. */
 	if (c->base.call != NULL || c->local != NULL) {
-		c->base.until = AGENT_NEVER;
+		wait_set_deadline(&c->base, AGENT_NEVER);
 		return;
 	}
 	/* After a pause, first learn whether the caller is still there. */
 	if (now - c->base.until > PAUSE_MS) {
-		c->base.until = now + RETRY_MS;
+		wait_set_deadline(&c->base, now + RETRY_MS);
 		return;
 	}
-	c->base.until = AGENT_NEVER;
+	wait_set_deadline(&c->base, AGENT_NEVER);
 	send_call(c);
 }
 
@@ -380,8 +380,10 @@ shared_call_start(struct api_request *r, const struct method *m,
 	c->renews = m->id == METHOD_agent_update_check;
 	c->end_ms = r->now +
 	    (route.write.registration != NULL ? REGISTER_MS : CALL_MS);
-	if (c->renews)
+	if (c->renews) {
 		c->hold_end_ms = r->now + hold_ms(c);
+		wait_set_topic(&c->base, WAIT_CUT_OFF, "");
+	}
 	keep_request(c, r, body);
 	if (way == SHARED_WAY_UNSHARE) {
 		/* It must be applied even if its caller hangs up at once. */

@@ -233,7 +233,6 @@ user_events_add(struct user_events *l, struct user_event *e)
 		evict(l);
 	l->item[l->n++] = *e;
 	memset(e, 0, sizeof(*e));
-	l->gen++;
 	return true;
 }
 

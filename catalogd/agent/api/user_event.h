@@ -31,7 +31,6 @@ uint64_t user_event_index(const char *id);
 struct user_events {
 	struct user_event	 item[USER_EVENT_RING];
 	size_t			 n;
-	uint64_t		 gen;	/* counts arrivals */
 };
 /*
  * Takes what the event holds, and returns false if it is there already.  A full
