@@ -20,13 +20,14 @@ import time
 from functools import partial
 from pathlib import Path
 
-from operations_cluster import Cluster, Operation
+from operations_cluster import Cluster, Operation, RequestError
 
 ROUNDS = 12  # a multiple of the six orders of three clusters
 # A row fails if at most so many rounds are within its limit.  That happens by chance in
 # one of 300 runs if its cost equals the limit.
 LUCKY_ROUNDS = 1
 PROFILE_ROUNDS = 4
+CONSUL_RETRIES = 5
 IDLE_S = 5
 SETTLE_S = 20  # at most
 BUSY_US_PER_S = 100000
@@ -95,13 +96,18 @@ def add_services(count: int, c: Cluster) -> None:
 
 def add_watchers(count: int, c: Cluster) -> None:
     add_services(count, c)
-    for number in range(count):
+    for number in range(len(c.watchers), count):
         c.watch(f"job{number}")
+
+
+def add_unwatched_services(c: Cluster) -> None:
+    c.end_watches()
+    add_services(1000, c)
 
 
 def beside_watchers(name: str, request: str, count: int) -> Operation:
     return Operation(f"{name} beside {count:,} watchers", request,
-                     prepare=partial(add_watchers, count), clean_up=Cluster.end_watches)
+                     prepare=partial(add_watchers, count), after=Cluster.check_watches)
 
 
 LOGIN = {"AuthMethod": "jwt", "BearerToken": (DIRECTORY / "jwt").read_text().strip()}
@@ -159,7 +165,7 @@ OPERATIONS = [
     Operation("Scrape the leader of 10,000 keys", SCRAPE, to_server=True, count=10, limit=2,
               prepare=partial(store_keys, 10000)),
     Operation("Scrape the leader of 100,000 keys", SCRAPE, to_server=True, count=10, limit=2,
-              prepare=partial(store_keys, 100000), clean_up=delete_keys),
+              prepare=partial(store_keys, 100000), after=delete_keys),
     Operation("Create a session beside 5,000", "PUT session/create", SESSION,
               prepare=lambda c: c.fill(5000, "PUT session/create", SESSION)),
     Operation("List one policy's tokens among 10,000", "GET acl/tokens?policy=<POLICY@>",
@@ -169,7 +175,7 @@ OPERATIONS = [
     beside_watchers("Read a key", "GET kv/tree/0", 1000),
     beside_watchers("Pass a TTL check", "PUT agent/check/pass/beat", 1000),
     Operation("Register a service beside 1,000", "PUT agent/service/register",
-              {"Name": "new@", "Port": 80}, count=10, prepare=partial(add_services, 1000)),
+              {"Name": "new@", "Port": 80}, count=10, prepare=add_unwatched_services),
 ]
 
 
@@ -186,6 +192,23 @@ def measure_idle(clusters: list[Cluster]) -> None:
         c.idle_us_per_s = min(rates)
 
 
+def take_turn(op: Operation, c: Cluster, count: int, retries: int = CONSUL_RETRIES) -> float:
+    """Returns the microseconds of CPU for one request.
+
+    On a busy machine, Consul's server sometimes resets the connection of a snapshot.  Only
+    Consul may therefore repeat a turn.
+    """
+    began, before = time.monotonic(), c.cpu_us()
+    try:
+        c.send(op, c.numbers(count))
+    except RequestError as error:
+        if c.name != "Consul" or retries == 0:
+            raise
+        print(f"repeating a turn: {error}", file=sys.stderr)
+        return take_turn(op, c, count, retries - 1)
+    return (c.cpu_us() - before - c.idle_us_per_s * (time.monotonic() - began)) / count
+
+
 def prepare(op: Operation, clusters: list[Cluster]) -> None:
     """Also waits for the work that follows, such as a client's sync with the server."""
     if op.prepare is not None:
@@ -195,7 +218,7 @@ def prepare(op: Operation, clusters: list[Cluster]) -> None:
         while max(idle_rates(clusters, 0.5)) > BUSY_US_PER_S and time.monotonic() < end:
             pass
     for c in clusters:
-        c.send(op, c.numbers(3))
+        take_turn(op, c, 3)
         c.dns_waits_us.clear()
 
 
@@ -203,10 +226,7 @@ def measure(op: Operation, clusters: list[Cluster]) -> Rounds:
     rounds: Rounds = {c.name: [] for c in clusters}
     for order in itertools.islice(itertools.cycle(itertools.permutations(clusters)), ROUNDS):
         for c in order:
-            began, before = time.monotonic(), c.cpu_us()
-            c.send(op, c.numbers(op.count))
-            spent = c.cpu_us() - before - c.idle_us_per_s * (time.monotonic() - began)
-            rounds[c.name].append(spent / op.count)
+            rounds[c.name].append(take_turn(op, c, op.count))
     return rounds
 
 
@@ -276,8 +296,8 @@ def run(operations: list[Operation], clusters: list[Cluster]) -> list[Rounds]:
         if "PROFILE" in os.environ:
             profile(op, clusters[-2], os.environ["PROFILE"])
         for c in clusters:
-            if op.clean_up is not None:
-                op.clean_up(c)
+            if op.after is not None:
+                op.after(c)
     if latencies:
         print_head("Median latency", names)
         print("\n".join(latencies))

@@ -20,6 +20,10 @@ RECURSOR_PORT = 5353
 DNS_HEADER = 12
 
 
+class RequestError(Exception):
+    pass
+
+
 @dataclass
 class Operation:
     """In a request, @ stands for a new number, and <NAME> in its path for an ID.
@@ -34,7 +38,7 @@ class Operation:
     count: int = 50  # in each round
     limit: float = 1.0  # times Consul's CPU
     prepare: Callable[["Cluster"], None] | None = None
-    clean_up: Callable[["Cluster"], None] | None = None
+    after: Callable[["Cluster"], None] | None = None
 
 
 def question_of(packet: bytes) -> bytes:
@@ -92,7 +96,8 @@ class Cluster:
             response = connection.getresponse()
             result = response.read()
             if response.status != 200 or result.strip() == b"false":
-                sys.exit(f"{self.name}: {method} {path}: {response.status} {result[:300]!r}")
+                raise RequestError(
+                    f"{self.name}: {method} {path}: {response.status} {result[:300]!r}")
         connection.close()
         return result
 
@@ -148,12 +153,14 @@ class Cluster:
         connection.request("GET", f"/v1/agent/service/{service}?hash={seen}&wait=9m")
         self.watchers.append(connection.sock)
 
-    def end_watches(self) -> None:
+    def check_watches(self) -> None:
         """Fails if a watcher has not waited all the time."""
         poll = select.poll()
         for watcher in self.watchers:
             poll.register(watcher, select.POLLIN)
         if poll.poll(0):
             sys.exit(f"{self.name}: a watcher has received a response")
+
+    def end_watches(self) -> None:
         while self.watchers:
             self.watchers.pop().close()
