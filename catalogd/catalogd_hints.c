@@ -51,6 +51,10 @@ mark_workers(struct catalogd *c)
 void
 hints_link(struct catalogd *c, enum proc peer, struct ipc *link)
 {
+	if (peer == PROC_CHECKD && link == NULL) {
+		own_hints_checkd_lost(c->agent);
+		catalogd_wake(c);
+	}
 	if (peer != PROC_GOSSIPD && peer != PROC_DNSD)
 		return;
 	if (peer == PROC_GOSSIPD) {

@@ -518,8 +518,8 @@ on_aside_result(const char *status, const char *output, void *arg)
 	if (hint == c->last.hint && !str_equal(status, critical))
 		c->needless++;
 	report_hint(c, hint);
-	add_extra_run(c,
-	    fast_run_ended(&c->fast, fast_result_of(c, status, now), now));
+	add_extra_run(c, fast_run_ended(&c->fast, hint == HINT_DOWN ?
+	    FAST_HINTED_DOWN : fast_result_of(c, status, now), now));
 	hurry_schedule(&c->hurry, &cs->sched, &c->sched, now);
 	arm(cs);
 }
@@ -650,6 +650,11 @@ checks_set(struct checks *cs, struct msg_check *def)
 		if (!str_empty(c->last.id))
 			outbox_add(cs->prober->outbox, &c->result);
 		return;
+	}
+	/* Nothing else would withdraw the hint of the old definition. */
+	if (c != NULL && c->last.hint != HINT_NONE) {
+		c->last.hint = HINT_NONE;
+		send_result(c);
 	}
 	if (c != NULL)
 		check_free(c);

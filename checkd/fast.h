@@ -14,7 +14,9 @@
 
 enum fast_result {
 	FAST_SUCCEEDED, FAST_FAILED, FAST_TIMED_OUT,
-	FAST_WITHHELD	/* It has failed, but the status stays as it was. */
+	FAST_WITHHELD,	/* It has failed, but the status stays as it was. */
+	/* It keeps a healthy instance out of DNS, so the retries must go on. */
+	FAST_HINTED_DOWN
 };
 
 /* The state of one check.  If it is all zeros, the check gets no extra runs. */

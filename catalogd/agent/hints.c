@@ -123,6 +123,17 @@ own_hints_write(struct own_hints *h, struct agent *a, uint64_t now,
 }
 
 void
+own_hints_checkd_lost(struct agent *a)
+{
+	struct local_check	*c;
+
+	RB_FOREACH(c, local_checks, &a->checks) {
+		c->unconfirmed = c->unconfirmed || c->hint != HINT_NONE;
+		c->hint = HINT_NONE;
+	}
+}
+
+void
 own_hints_clear(struct own_hints *h)
 {
 	while (h->n > 0)

@@ -26,6 +26,11 @@ void own_hints_add(struct own_hints *, const struct local_check *);
 /* Appends the list.  Returns when it changes by itself, or AGENT_NEVER. */
 uint64_t own_hints_write(struct own_hints *, struct agent *, uint64_t now,
     struct wbuf *);
+/*
+ * Ends the hints of all checks, because only the checkd that gave them would
+ * withdraw them.  The next checkd runs those checks at once.
+ */
+void own_hints_checkd_lost(struct agent *);
 void own_hints_clear(struct own_hints *);
 
 #endif

@@ -102,15 +102,26 @@ def one_of_two_dies() -> None:
     resolves("while other hosts follow them", "web", B)
 
 
-def a_regular_run_ends_it() -> None:
+def a_timeout_does_not_end_the_retries() -> None:
     B.put("agent/service/register", ADMIN, {"Name": "slow"})
     start(A, "slow", 8083, Timeout="2s").close()
     app = Application(A, 8083, held=True)
     expect("an extra run hangs", lambda: app.requests)
     resolves("its timeout removes the address", "slow", B)
     app.released.set()
-    run_check(A, "slow")
-    resolves("a run that counts ends the hint", "slow", A, B)
+    resolves("a later extra run brings it back", "slow", A, B)
+
+
+def a_hint_ends_with_its_checkd() -> None:
+    B.put("agent/service/register", ADMIN, {"Name": "orphan"})
+    start(A, "orphan", 8085).close()
+    resolves("a dead instance has a hint", "orphan", B)
+    app = Application(A, 8085, held=True)
+    expect("an extra run waits for its successor", lambda: app.requests == 1)
+    shell("kill_daemon", A, "checkd")
+    resolves("the hint ends with its checkd", "orphan", A, B)
+    app.released.set()
+    expect("the next checkd runs the check at once", lambda: app.requests == 2)
 
 
 def needless_runs_end() -> None:
@@ -156,7 +167,8 @@ def a_critical_instance_returns() -> None:
 
 
 one_of_two_dies()
-a_regular_run_ends_it()
+a_timeout_does_not_end_the_retries()
 needless_runs_end()
+a_hint_ends_with_its_checkd()
 a_critical_instance_returns()
 shell("finish")

@@ -76,6 +76,18 @@ START_TEST(timeout_or_success_ends_the_retries)
 }
 END_TEST
 
+START_TEST(retries_last_as_long_as_the_hint_down)
+{
+	struct fast f = new_check();
+
+	ck_assert_uint_eq(run(&f, false, FAST_SUCCEEDED, 0), FAST_NEVER);
+	ck_assert(fast_listener_changed(&f, 10000));
+	ck_assert_uint_eq(run(&f, false, FAST_HINTED_DOWN, 12000), 12400);
+	ck_assert_uint_eq(run(&f, false, FAST_HINTED_DOWN, 112000), 122400);
+	ck_assert_uint_eq(run(&f, false, FAST_SUCCEEDED, 122400), FAST_NEVER);
+}
+END_TEST
+
 START_TEST(changes_during_a_run_cause_one_more)
 {
 	struct fast f = new_check();
@@ -148,6 +160,7 @@ UNIT_MAIN("checkd_fast",
     thresholds_and_other_kinds_get_no_extra_run,
     retries_back_off_and_end_after_a_minute,
     timeout_or_success_ends_the_retries,
+    retries_last_as_long_as_the_hint_down,
     changes_during_a_run_cause_one_more,
     only_two_brief_spells_in_a_row_delay_a_return,
     port_that_closes_after_each_run_gets_no_hints)
