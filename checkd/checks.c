@@ -19,6 +19,7 @@
 #include "checkd/fast.h"
 #include "checkd/hurry.h"
 #include "checkd/listeners.h"
+#include "checkd/netns_ports.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
 #include "common/net/capacity.h"
@@ -72,6 +73,7 @@ struct check {
 	struct fast		 fast;
 	struct hurry		 hurry;
 	struct listener_watch	*watch;		/* or NULL */
+	struct netns_watch	*probed;	/* or NULL */
 };
 RB_HEAD(check_tree, check);
 
@@ -91,6 +93,7 @@ struct checks {
 	bool			 fast;		/* enable_fast_checks */
 	bool			 hints;		/* extra runs give only those */
 	struct listeners	*listeners;	/* or NULL */
+	struct netns_ports	*netns_ports;	/* NULL without listeners */
 	uint8_t			 reached[(UINT16_MAX + 1) / NBBY];	/* ports */
 };
 
@@ -103,7 +106,9 @@ RB_GENERATE_INTERNAL(check_tree, check, entry, check_cmp,
     __attribute__((unused)) static)
 
 static void	 run_due(void *);
-static void	 on_dialed(const struct msg_check *, uint16_t, int, void *);
+static void	 on_dialed(const struct msg_check *, uint16_t, int, bool,
+		    void *);
+static void	 report_hint(struct check *, enum hint);
 
 static struct check *
 check_of(struct sched_entry *e)
@@ -199,6 +204,7 @@ check_free(struct check *c)
 	probe_end(c);
 	poller_forget(&c->result);
 	listeners_unwatch(cs->listeners, &c->watch);
+	netns_ports_unwatch(cs->netns_ports, &c->probed);
 	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
 	RB_REMOVE(check_tree, &cs->tree, c);
@@ -221,6 +227,7 @@ checks_free(struct checks *cs)
 	cs->prober->net.slots = NULL;
 	cs->prober->net.dialed = NULL;
 	listeners_free(cs->listeners);
+	netns_ports_free(cs->netns_ports);
 	limit_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
@@ -228,7 +235,16 @@ checks_free(struct checks *cs)
 
 /* ---- fast checks ---- */
 
-/* Only a listener on this host gets a check a hint. */
+/* Only a port on this host gets a check a hint. */
+static bool
+takes_asides(const struct check *c)
+{
+	if (c->last.hint == HINT_DOWN)
+		return true;
+	return (c->watch != NULL || c->probed != NULL) &&
+	    !str_empty(c->last.id) && c->needless < NEEDLESS_MAX;
+}
+
 static void
 add_extra_run(struct check *c, uint64_t at_ms)
 {
@@ -236,8 +252,7 @@ add_extra_run(struct check *c, uint64_t at_ms)
 
 	if (cs->fast)
 		sched_advance(&cs->sched, &c->sched, at_ms);
-	else if (c->watch != NULL && !str_empty(c->last.id) &&
-	    c->needless < NEEDLESS_MAX)
+	else if (takes_asides(c))
 		sched_aside(&cs->sched, &c->sched, at_ms);
 }
 
@@ -259,8 +274,24 @@ on_listener_changed(void *arg)
 	}
 }
 
+/*
+ * A run waits for its timeout if the address has gone with a namespace.  The
+ * result of that run replaces this hint.
+ */
 static void
-on_dialed(const struct msg_check *def, uint16_t port, int fd, void *arg)
+on_still_closed(void *arg)
+{
+	struct check	*c = arg;
+
+	if (c->sched.slot == 0 && !c->fast.suspended &&
+	    !str_empty(c->def.service_id) && !str_empty(c->last.id) &&
+	    !str_equal(c->last.status, critical))
+		report_hint(c, HINT_DOWN);
+}
+
+static void
+on_dialed(const struct msg_check *def, uint16_t port, int fd, bool at_once,
+    void *arg)
 {
 	struct checks	*cs = arg;
 	struct check	*c;
@@ -275,8 +306,12 @@ on_dialed(const struct msg_check *def, uint16_t port, int fd, void *arg)
 		return;
 	c->dialed = true;
 	fast_connected(&c->fast, fd == -1, ev_now(cs->ev));
-	if (fd != -1 && cs->listeners != NULL)
-		listeners_watch(cs->listeners, &c->watch, fd, c);
+	if (fd == -1 || cs->listeners == NULL)
+		return;
+	if (listeners_watch(cs->listeners, &c->watch, fd, c))
+		netns_ports_unwatch(cs->netns_ports, &c->probed);
+	else
+		netns_ports_watch(cs->netns_ports, &c->probed, fd, at_once, c);
 }
 
 static enum fast_result
@@ -289,11 +324,25 @@ fast_result_of(const struct check *c, const char *status, uint64_t now)
 	return now >= c->timeout_at_ms ? FAST_TIMED_OUT : FAST_FAILED;
 }
 
+/* Returns false if the kernel lacks sock_diag. */
+static bool
+watch_ports(struct checks *cs)
+{
+	static const struct netns_ops ops = {
+		.changed = on_listener_changed, .still_closed = on_still_closed
+	};
+
+	if ((cs->listeners = listeners_new(cs->ev, on_listener_changed)) == NULL)
+		return false;
+	cs->netns_ports = netns_ports_new(cs->ev, &cs->prober->net.allow, &ops);
+	return true;
+}
+
 void
 checks_enable_fast(struct checks *cs)
 {
 	cs->fast = true;
-	if ((cs->listeners = listeners_new(cs->ev, on_listener_changed)) == NULL)
+	if (!watch_ports(cs))
 		log_warn("enable_fast_checks: only regular runs will notice "
 		    "a closed port, because NETLINK_SOCK_DIAG is unavailable");
 }
@@ -301,8 +350,7 @@ checks_enable_fast(struct checks *cs)
 void
 checks_enable_hints(struct checks *cs)
 {
-	cs->listeners = listeners_new(cs->ev, on_listener_changed);
-	cs->hints = cs->listeners != NULL;
+	cs->hints = watch_ports(cs);
 }
 
 /* ---- results ---- */

@@ -242,13 +242,14 @@ on_io(void *arg)
 }
 
 static void
-on_dial(int fd, bool refused, const char *error, void *arg)
+on_dial(int fd, enum dial_result result, const char *error, void *arg)
 {
 	struct conn	*c = arg;
 
 	c->dial = NULL;
-	if (c->net->dialed != NULL && c->check != NULL && (fd != -1 || refused))
-		c->net->dialed(c->check, c->port, fd, c->net->dialed_arg);
+	if (c->net->dialed != NULL && c->check != NULL && result != DIAL_FAILED)
+		c->net->dialed(c->check, c->port, fd, result == DIAL_AT_ONCE,
+		    c->net->dialed_arg);
 	if (fd == -1) {
 		down(c, error);
 		return;

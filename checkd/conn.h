@@ -21,7 +21,8 @@ struct net {
 	struct nets		 allow;
 	/* If set, it borrows each socket of a check, or gets -1 if refused. */
 	void			(*dialed)(const struct msg_check *,
-				    uint16_t port, int fd, void *arg);
+				    uint16_t port, int fd, bool at_once,
+				    void *arg);
 	void			*dialed_arg;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

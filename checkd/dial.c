@@ -40,7 +40,8 @@ struct dial {
 	size_t			 nslots;	/* charged by this dial */
 	char			 host[256], zone[16];
 	uint16_t		 port;
-	bool			 external, refused;
+	bool			 external;
+	enum dial_result	 result;
 	struct sockaddr_storage	 addrs[RESOLVER_ADDRS_MAX];
 	struct attempt		 tries[RESOLVER_ADDRS_MAX];
 	size_t			 n, nbegun, nfailed;
@@ -95,14 +96,14 @@ on_job(void *arg)
 	struct dial	*d = arg;
 	dial_fn		*fn = d->fn;
 	int		 fd = d->fd;
-	bool		 refused = d->refused;
+	enum dial_result result = d->result;
 	char		 error[ERROR_MAX];
 
 	arg = d->arg;
 	memcpy(error, d->error, sizeof(error));
 	d->fd = -1;
 	dial_cancel(d);
-	fn(fd, refused, fd == -1 ? error : NULL, arg);
+	fn(fd, result, fd == -1 ? error : NULL, arg);
 }
 
 static bool
@@ -126,7 +127,8 @@ dial_failed(struct dial *d)
 	for (i = 0; i < d->nbegun; i++)
 		if (d->tries[i].refusal != NULL)
 			told = i;
-	d->refused = d->tries[told].error == ECONNREFUSED;
+	if (d->tries[told].error == ECONNREFUSED)
+		d->result = DIAL_REFUSED;
 	(void)snprintf(d->error, sizeof(d->error), "dial tcp %s: connect: %s",
 	    addr_text(&d->addrs[told], addr, sizeof(addr)),
 	    d->tries[told].refusal != NULL ? d->tries[told].refusal :
@@ -176,6 +178,7 @@ attempt_done(struct attempt *a)
 		attempt_failed(a, ECONNREFUSED);
 		return;
 	}
+	d->result = a->io == NULL ? DIAL_AT_ONCE : DIAL_CONNECTED;
 	ev_io_free(a->io);
 	a->io = NULL;
 	d->fd = a->fd;

@@ -17,10 +17,16 @@
 struct limit;
 struct dial;
 
+enum dial_result {
+	DIAL_FAILED,
+	DIAL_REFUSED,		/* The error is a closed port. */
+	DIAL_CONNECTED,
+	DIAL_AT_ONCE		/* It has connected within connect(2). */
+};
+
 /* fd is yours; -1: error is what the check's output says.  Never from within
- * dial_start(); the dial is gone when it comes.  refused means that the error
- * is a closed port. */
-typedef void dial_fn(int fd, bool refused, const char *error, void *arg);
+ * dial_start(); the dial is gone when it comes. */
+typedef void dial_fn(int fd, enum dial_result, const char *error, void *arg);
 
 /*
  * Addresses that are not allowed are not dialled; none left is an error.  Each

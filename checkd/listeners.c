@@ -78,9 +78,34 @@ find_cookie(const struct listeners *all, const struct inet_diag_req_v2 *query)
 	    response.found.id.idiag_cookie[0];
 }
 
-/* Returns false for another host, which would match a local wildcard listener. */
+/* Returns true if this namespace has the other end of the connection. */
 static bool
-describe_peer(int fd, struct inet_diag_req_v2 *query)
+has_other_end(const struct listeners *all, struct inet_diag_req_v2 query,
+    const struct sockaddr_storage *here)
+{
+	struct diag_response	response;
+	struct sockaddr_storage	unmapped;
+	uint8_t			ip[16];
+
+	if (addr_from_bytes(ip, addr_to_bytes(here, ip), 0, &unmapped) == -1)
+		return false;
+	memcpy(query.id.idiag_dst, ip, addr_to_bytes(&unmapped, ip));
+	query.id.idiag_dport = htons(addr_port(here));
+	/* Without such a socket, the lookup falls back to a listener. */
+	return exchange(all->fd, &query, NLM_F_REQUEST, &response) == 0 &&
+	    response.found.id.idiag_dport != 0;
+}
+
+enum peer {
+	PEER_ELSEWHERE,		/* It would match a local wildcard listener. */
+	PEER_TRANSLATED,	/* Only its address is in this namespace. */
+	PEER_HERE
+};
+
+/* Linux reaches a second address of a subnet from the first, so they can differ. */
+static enum peer
+describe_peer(const struct listeners *all, int fd,
+    struct inet_diag_req_v2 *query)
 {
 	struct sockaddr_storage	here = { 0 }, peer = { 0 }, unmapped;
 	socklen_t		here_len = sizeof(here), peer_len = sizeof(peer);
@@ -90,7 +115,7 @@ describe_peer(int fd, struct inet_diag_req_v2 *query)
 	if (getsockname(fd, (struct sockaddr *)&here, &here_len) == -1 ||
 	    getpeername(fd, (struct sockaddr *)&peer, &peer_len) == -1 ||
 	    addr_from_bytes(ip, addr_to_bytes(&peer, ip), 0, &unmapped) == -1)
-		return false;
+		return PEER_ELSEWHERE;
 	len = addr_to_bytes(&unmapped, ip);
 	*query = (struct inet_diag_req_v2){
 		.sdiag_family = (uint8_t)unmapped.ss_family,
@@ -99,7 +124,10 @@ describe_peer(int fd, struct inet_diag_req_v2 *query)
 		.id.idiag_cookie = { INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE }
 	};
 	memcpy(query->id.idiag_src, ip, len);
-	return ip_is_loopback(ip, len) || addr_equal_ip(&here, &peer);
+	if (has_other_end(all, *query, &here))
+		return PEER_HERE;
+	return ip_is_loopback(ip, len) || addr_equal_ip(&here, &peer) ?
+	    PEER_TRANSLATED : PEER_ELSEWHERE;
 }
 
 static void
@@ -156,29 +184,31 @@ listeners_free(struct listeners *all)
 	free(all);
 }
 
-void
+bool
 listeners_watch(struct listeners *all, struct listener_watch **watch, int fd,
     void *arg)
 {
 	struct listener_watch	 next = { .arg = arg }, *w = *watch;
-	bool			 local = describe_peer(fd, &next.query);
+	const enum peer		 peer = describe_peer(all, fd, &next.query);
+	const bool		 local = peer != PEER_ELSEWHERE;
 
 	if (local && w != NULL &&
 	    memcmp(&w->query, &next.query, sizeof(w->query)) == 0) {
 		/* It has returned, and may close again before its turn. */
 		if (w->cookie == 0)
 			w->cookie = find_cookie(all, &w->query);
-		return;
+		return peer == PEER_HERE;
 	}
 	listeners_unwatch(all, watch);
 	/* No lookup finds a listener behind DNAT, or one bound to a device. */
 	if (!local || (next.cookie = find_cookie(all, &next.query)) == 0)
-		return;
+		return false;
 	w = *watch = xcalloc(1, sizeof(*w));
 	*w = next;
 	TAILQ_INSERT_TAIL(&all->watches, w, entry);
 	if (all->count++ == 0)
 		ev_timer_set(all->tick, TICK_MS);
+	return peer == PEER_HERE;
 }
 
 void

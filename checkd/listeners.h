@@ -24,8 +24,11 @@ void listeners_free(struct listeners *);
 /*
  * Makes *watch follow the listener that the connected socket has reached.
  * *watch starts as NULL, and is NULL if that listener is not found on this host.
+ *
+ * Returns true if the watched listener has got the connection.  One that only
+ * reserves a port for DNAT, as Docker's does, is watched too.
  */
-void listeners_watch(struct listeners *, struct listener_watch **watch, int fd,
+bool listeners_watch(struct listeners *, struct listener_watch **watch, int fd,
     void *arg);
 /* Frees *watch, if there is one, and sets it to NULL. */
 void listeners_unwatch(struct listeners *, struct listener_watch **watch);
