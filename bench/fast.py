@@ -1,139 +1,139 @@
-"""The application and the caller of bench/fast.
+"""Runs one cluster of bench/fast.
 
-usage: fast.py serve WARM-UP-SECONDS
-       fast.py measure NAMESPACE-PREFIX ROUNDS
+usage: fast.py PRODUCT HOSTS ROW:FAULTS...
 
-"measure" prints the median seconds until DNS drops a killed instance and until it has a
-started one, and then the failed and the total requests of the rolling restarts.
+Each ROW:FAULTS is a service with three instances, and a caller on the last host.  The program
+prints "result" and a JSON object for each fault, and one for each row of harm.
 """
 import contextlib
+import ctypes
+import http.client
+import json
+import os
 import random
-import re
-import socket
-import statistics
-import subprocess
+import signal
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Callable
 
-PORT = 8080
-QUERY = b"\0\1\0\0\0\1\0\0\0\0\0\0\3web\7service\6consul\0\0\1\0\1"
-PAUSE_S = 0.02  # between two lookups
-INTERVAL_S = 10  # Events fall anywhere in the longest interval of a check.
-HEALTHY_S = 5  # A shorter life would count as a crash loop.
-# In a rolling restart, each instance is down, then responds with 503, and then serves.
-DOWN_S, WARM_UP_S, SERVING_S = 2, 1.5, 1
+from fast_caller import Caller
+from fast_faults import FAULTS, HARMS
+from fast_hosts import INTERVAL_S, Host, Instance, namespace_file, shell
 
-
-def serve(warm_up_s: float) -> None:
-    """Listens when standard input ends, so that Python's start is not measured."""
-    sys.stdin.read()
-    listener = socket.create_server(("", PORT), backlog=4096)
-    opened_at = time.monotonic()
-    print(opened_at, flush=True)
-    while True:
-        with listener.accept()[0] as conn, contextlib.suppress(OSError):
-            if conn.recv(4096):
-                ready = time.monotonic() > opened_at + warm_up_s
-                conn.sendall(b"HTTP/1.0 %s\r\n\r\n" % (b"200 OK" if ready else b"503 Starting"))
+PRODUCT, ENDS_AT = sys.argv[1], float(os.environ["ENDS_AT"])
+HOSTS = [Host(number + 1) for number in range(int(sys.argv[2]))]
+ROWS = [(word.split(":")[0], int(word.split(":")[1])) for word in sys.argv[3:]]
+SERVERS = HOSTS[1:4] if ROWS[0][0] == "leader" else HOSTS[:1]
+CALLER = HOSTS[-1]
+# A shorter life would count as a crash loop.  After a fault, the waits of the caller take as long.
+HEALTHY_S = 6
+HARM_S = 20  # for each of the FAULTS
+LIMIT_S = 120  # for DNS to follow
 
 
-class Caller:
-    """Resolves the name continuously.  While `calling`, it tries the first address once."""
+def get(path: str) -> Any:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", 8500, timeout=10)) as api:
+        api.request("GET", f"/v1/{path}")
+        return json.load(api.getresponse())
 
-    def __init__(self) -> None:
-        self.addresses: list[str] = []
-        self.outcomes: list[bool] = []
-        self.calling = False
-        self.answered = threading.Condition()
-        threading.Thread(target=self.run, daemon=True).start()
+
+def await_true(what: str, condition: Callable[[], bool]) -> None:
+    end = time.monotonic() + LIMIT_S
+    while time.monotonic() < end:
+        with contextlib.suppress(OSError, ValueError):
+            if condition():
+                return
+        time.sleep(1)
+    raise TimeoutError(what)
+
+
+def all_servers_vote() -> bool:
+    servers = get("operator/raft/configuration")["Servers"]
+    return [server["Voter"] for server in servers] == [True] * len(SERVERS)
+
+
+class Service:
+    def __init__(self, number: int, row: str, faults: int) -> None:
+        # The services of a large cluster lose whole hosts, so they share none.
+        first = 1 + 3 * number if row == "cable-30" else 1
+        self.row, self.faults, self.name = row, faults, f"s{number}"
+        self.instances = [Instance(h, row, self.name, number) for h in HOSTS[first:first + 3]]
+
+    def report(self, **figures: object) -> None:
+        shell("echo", "result", json.dumps({"product": PRODUCT, "row": self.row} | figures))
+
+    def await_health(self) -> None:
+        if self.caller.wait(time.monotonic(), lambda found: len(found) == 3, LIMIT_S) is None:
+            raise TimeoutError("DNS has all instances")
+        await_true("all servers vote", all_servers_vote)
+
+    def victim(self, turn: int) -> Instance:
+        if self.row != "leader":
+            return self.instances[turn % 3]
+        leader = get("status/leader").split(":")[0]
+        return next(i for i in self.instances if i.address == leader)
+
+    def measure_fault(self, victim: Instance) -> None:
+        def is_gone(addresses: list[str]) -> bool:
+            return victim.address not in addresses
+
+        began = time.monotonic()
+        for seconds in FAULTS[self.row](victim, CALLER):
+            # Gossip can take longer than that.
+            if self.row in ("cable", "cable-30", "leader"):
+                self.caller.wait(began, is_gone, LIMIT_S)
+            time.sleep(max(0, began + seconds - time.monotonic()))
+            leaves_s = self.caller.changed_after(began, is_gone)
+        returns_s = self.caller.wait(time.monotonic(), lambda a: not is_gone(a), LIMIT_S)
+        failed = [r for r in self.caller.ended(began, time.monotonic()) if not r.succeeded]
+        elsewhere = sum(r.addresses[0] != victim.address for r in failed if r.addresses)
+        self.report(lost=len(failed), elsewhere=elsewhere, leaves=leaves_s, returns=returns_s)
+
+    def measure_faults(self) -> None:
+        for turn in range(self.faults):
+            self.await_health()
+            # A fault falls anywhere in the interval of a check.
+            time.sleep(random.uniform(0, INTERVAL_S))
+            if time.time() > ENDS_AT:
+                return
+            self.measure_fault(self.victim(turn))
+
+    def measure_harm(self) -> None:
+        began = time.monotonic()
+        HARMS[self.row](HOSTS, CALLER)
+        requests = self.caller.ended(
+            began, began + min(self.faults * HARM_S, ENDS_AT - time.time()))
+        sizes = [len(r.addresses) for r in requests if r.addresses is not None]
+        self.report(answers=len(sizes), short=sum(size < 3 for size in sizes))
 
     def run(self) -> None:
-        dns = socket.socket(type=socket.SOCK_DGRAM)
-        while True:
-            dns.sendto(QUERY, ("127.0.0.1", 8600))
-            records = re.findall(b"\0\4(\n\0\0.)", dns.recv(4096))
-            with self.answered:
-                self.addresses = [socket.inet_ntoa(ip) for ip in records]
-                self.answered.notify_all()
-            if self.calling:
-                self.outcomes.append(bool(records) and self.request())
-            time.sleep(PAUSE_S)
-
-    def request(self) -> bool:
-        target = (self.addresses[0], PORT)
-        with contextlib.suppress(OSError), socket.create_connection(target, 5) as conn:
-            conn.sendall(b"GET / HTTP/1.0\r\n\r\n")
-            return conn.recv(4096).startswith(b"HTTP/1.0 200")
-        return False
-
-    def wait(self, address: str, listed: bool) -> float:
-        """Returns the time at which DNS has the address, or lacks it."""
-        with self.answered:
-            if not self.answered.wait_for(lambda: (address in self.addresses) == listed, 120):
-                sys.exit(f"DNS does not follow {address}")
-        return time.monotonic()
+        self.caller = Caller(self.name, self.instances[0].port)
+        try:
+            self.await_health()
+            time.sleep(HEALTHY_S)
+            self.measure_harm() if self.row in HARMS else self.measure_faults()
+        except TimeoutError as error:
+            shell("fail", f"{PRODUCT}, {self.row}: {error}")
 
 
-class Instance:
-    def __init__(self, prefix: str, number: int) -> None:
-        self.namespace, self.address = f"{prefix}node{number}", f"10.0.0.{number + 1}"
-        self.start(0, 0)
-
-    def start(self, delay_s: float, warm_up_s: float) -> float:
-        """Returns the time at which the port opened."""
-        self.process = subprocess.Popen(
-            ["nsenter", f"--net=/run/netns/{self.namespace}", sys.executable, "-S", __file__,
-             "serve", str(warm_up_s)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        assert self.process.stdin and self.process.stdout
-        time.sleep(delay_s)
-        self.process.stdin.close()
-        return float(self.process.stdout.readline())
-
-    def kill(self) -> float:
-        killed_at = time.monotonic()
-        self.process.kill()
-        self.process.wait()
-        return killed_at
+def main() -> None:
+    # The script's clean-up waits for the applications, so they must not become zombies.
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    with open(namespace_file(CALLER.name)) as file:
+        if ctypes.CDLL(None).setns(file.fileno(), 0) != 0:
+            sys.exit("cannot enter the caller's namespace")
+    if any(row in ("dnat", "namespace") for row, _ in ROWS):
+        for host in HOSTS[1:4]:
+            shell("add_bridge", host, CALLER)
+    services = [Service(number, *row) for number, row in enumerate(ROWS)]
+    more = json.loads(os.environ.get("CONFIG", "{}")) if PRODUCT == "disco" else {}
+    for host in HOSTS:
+        host.start(SERVERS, more)
+    await_true("all hosts join", lambda: len(get("catalog/nodes")) == len(HOSTS))
+    with ThreadPoolExecutor(len(services)) as pool:
+        list(pool.map(Service.run, services))
+    shell("finish")
 
 
-def crashes(caller: Caller, instance: Instance, rounds: int) -> list[tuple[float, float]]:
-    delays = []
-    time.sleep(1)
-    caller.wait(instance.address, True)
-    for _ in range(rounds):
-        time.sleep(HEALTHY_S + random.uniform(0, INTERVAL_S))
-        killed_at = instance.kill()
-        left_s = caller.wait(instance.address, False) - killed_at
-        opened_at = instance.start(random.uniform(0, INTERVAL_S), 0)
-        delays.append((left_s, caller.wait(instance.address, True) - opened_at))
-    return delays
-
-
-def rolling_restart(caller: Caller, instances: list[Instance]) -> None:
-    for instance in instances:
-        caller.wait(instance.address, True)
-    time.sleep(random.uniform(0, INTERVAL_S))
-    caller.calling = True
-    for instance in instances:
-        instance.kill()
-        instance.start(DOWN_S, WARM_UP_S)
-        time.sleep(WARM_UP_S + SERVING_S)
-    caller.calling = False
-
-
-def measure(prefix: str, rounds: int) -> None:
-    caller, instances = Caller(), [Instance(prefix, number) for number in (1, 2, 3)]
-    with ThreadPoolExecutor(len(instances)) as pool:
-        results = pool.map(lambda instance: crashes(caller, instance, rounds), instances)
-    delays = [pair for result in results for pair in result]
-    for _ in range(rounds):
-        rolling_restart(caller, instances)
-    print(*map(statistics.median, zip(*delays)), caller.outcomes.count(False), len(caller.outcomes))
-
-
-if sys.argv[1] == "serve":
-    serve(float(sys.argv[2]))
-else:
-    measure(sys.argv[2], int(sys.argv[3]))
+main()
