@@ -3,6 +3,7 @@
 #define CATALOGD_CATALOGD_DNS_H
 
 #include "catalogd/context.h"
+#include "common/types/dns_peers.h"
 
 struct dns_workers {
 	struct ipc	*link[DNS_WORKERS_MAX];	/* NULL if a worker is down */
@@ -10,6 +11,11 @@ struct dns_workers {
 	/* These count consecutive queries that no recursor answered. */
 	uint8_t		 unanswered[DNS_WORKERS_MAX];
 	uint64_t	 evictions;	/* views evicted by all workers */
+	/* See catalogd_probes.h. */
+	size_t		 lost_hosts;
+	struct dns_peers peers;		/* as the workers have them */
+	uint64_t	 peers_due_ms;
+	bool		 peers_changed;
 	uint64_t	 own_gen;	/* service_gen when names were sent */
 	uint64_t	 own_due_ms;
 	const struct acl *acl;		/* the DNS token's; NULL if unknown */

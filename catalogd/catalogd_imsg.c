@@ -6,6 +6,7 @@
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_mesh.h"
 #include "catalogd/catalogd_notes.h"
+#include "catalogd/catalogd_probes.h"
 #include "catalogd/containers.h"
 #include "catalogd/external/externals.h"
 #include "catalogd/follower/voter.h"
@@ -97,6 +98,8 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 	}
 	if (!c->started)
 		return;
+	if (peer == PROC_DNSD)
+		probes_link(c, worker, l);
 	if (l != NULL) {
 		link_up(c, peer, l);
 		return;
@@ -270,6 +273,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_DNS_VERDICT:
 		catalogd_dns_verdict(c, m);
+		break;
+	case IMSG_DNS_LOST:
+		probes_on_lost(c, m);
 		break;
 	case IMSG_UNANSWERED:
 		c->dns->unanswered[child_peer_worker(child)] = m->body[0];

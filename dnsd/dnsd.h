@@ -11,6 +11,7 @@
 #include "dnsd/explain.h"
 #include "dnsd/hints.h"
 #include "dnsd/keep.h"
+#include "dnsd/prober.h"
 #include "dnsd/resolve.h"
 #include "dnsd/serve.h"
 #include "dnsd/tcp.h"
@@ -24,6 +25,7 @@ struct dnsd {
 	struct conf_dns		 dns;
 	struct answer_conf	 conf;		/* as answers need it */
 	struct hint_table	 hints;
+	struct prober		*prober;
 	struct nets		 recurse;	/* recursion_acl */
 	struct nets		 own;		/* where we listen */
 	struct serve		*serve;
@@ -66,6 +68,10 @@ bool dnsd_pass(struct dnsd *, const struct origin *, const uint8_t *, size_t);
 void dnsd_committed(uint32_t serial, void *);
 void dnsd_worker_link(struct dnsd *, struct ipc *);
 void dnsd_worker_msg(struct dnsd *, const struct imsg *);
+/* dnsd_probes.c; after dnsd_workers_init(). */
+void dnsd_probes_init(struct dnsd *, uint64_t seed);
+void dnsd_probes_link(struct dnsd *, enum proc peer, struct ipc *);
+void dnsd_probes_msg(struct dnsd *, const struct imsg *);
 /* dnsd.c: sets the timer for names_tick(), unless it is set for earlier. */
 void dnsd_arm(struct dnsd *);
 /* Builds the zone again.  Transfers in progress end, and no history is kept. */

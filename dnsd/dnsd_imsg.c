@@ -11,7 +11,7 @@
  *	gossipd, checkd	RESOLVE, RESOLVED: a host's addresses
  *	discod		DNS_LOG: which queries are to be logged
  *			HOST_FILE: /etc/hosts or /etc/resolv.conf has changed
- *	dnsd		workers.c
+ *	dnsd		workers.c, and dnsd_probes.c
  *
  * Names outside the domain are watched in the same way as those in it, but the
  * recursors are asked for them.
@@ -568,6 +568,9 @@ dnsd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		on_log(d, m);
 	else if (peer == PROC_DISCOD && m->type == IMSG_HOST_FILE)
 		on_host_file(d, m);
+	else if (m->type == IMSG_DNS_PEERS || m->type == IMSG_DNS_PROBE ||
+	    m->type == IMSG_DNS_LOST)
+		dnsd_probes_msg(d, m);
 	else if (peer == PROC_CATALOGD)
 		catalogd_msg(d, m);
 	else if (peer == PROC_DNSD)
@@ -585,6 +588,7 @@ dnsd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 
 	(void)c;
 	d->generation[peer]++;
+	dnsd_probes_link(d, peer, ipc);
 	if (peer == PROC_DNSD)
 		dnsd_worker_link(d, ipc);
 	if (peer != PROC_CATALOGD)
