@@ -57,6 +57,8 @@ void dnsd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
 struct view *dnsd_view(const struct msg_view *, void *dnsd);
 void dnsd_watch(enum view_kind, const char *name, void *);
 void dnsd_unwatch(enum view_kind, const char *name, void *);
+/* Gives catalogd the last view of a name back.  False: none was kept. */
+bool dnsd_send_last(enum view_kind, const char *name, void *);
 void dnsd_unanswered(void *);
 verdict_fn dnsd_verdict;
 /* Reports new evictions to catalogd, and now and then in the log. */

@@ -239,10 +239,10 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	return v;
 }
 
-/* Gives catalogd the last view of a name back.  False: none was kept. */
-static bool
-send_last(struct dnsd *d, enum view_kind kind, const char *name)
+bool
+dnsd_send_last(enum view_kind kind, const char *name, void *arg)
 {
+	struct dnsd	*d = arg;
 	struct msg_view	 last;
 	size_t		 len;
 	const uint8_t	*raw = names_last(serve_names(d->serve), kind, name,
@@ -258,8 +258,8 @@ send_last(struct dnsd *d, enum view_kind kind, const char *name)
 
 /*
  * catalogd has no answer: it gets the last one, to correct it.  Where there is
- * none, but agents have such a service, it gets an empty one, and the name goes
- * on waiting.
+ * none, but agents have such a service, it gets an empty one.  In both cases, a
+ * name that is waiting goes on waiting for the result.
  */
 static void
 no_answer(struct dnsd *d, const struct msg_view *mv, const char *name)
@@ -271,7 +271,10 @@ no_answer(struct dnsd *d, const struct msg_view *mv, const char *name)
 		.kind = mv->kind, .name = mv->name, .datacenter = mv->datacenter
 	};
 
-	if (!send_last(d, kind, name) && mv->alone && d->dns.serve_stale > 0) {
+	if (dnsd_send_last(kind, name, d)) {
+		if (names_waiting(ns, kind, name))
+			return;
+	} else if (mv->alone && d->dns.serve_stale > 0) {
 		ipc_send_schema(l, IMSG_LAST_VIEW, 0, &msg_view_schema, &none);
 		return;
 	}
@@ -332,7 +335,7 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 		return;
 	}
 	if (mv->recall) {
-		(void)send_last(d, kind, name);
+		(void)dnsd_send_last(kind, name, d);
 		return;
 	}
 	if (err_is_denial(mv->error)) {

@@ -176,6 +176,7 @@ start_watch(struct names *ns, struct name *e, uint64_t now)
 {
 	e->used = e->asked = now;
 	e->reused = e->view != NULL;
+	e->correcting_ms = 0;
 	ns->nwatched += e->kind != VIEW_OUTSIDE;
 	name_set_state(ns, e, NAME_WAITING);
 	ns->ops->watch(e->kind, spelled(e), ns->arg);
@@ -336,7 +337,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 			/* Queries may be parked on it, so it keeps waiting. */
 			name_set_view(ns, e, NULL);
 		}
-		if (name_usable(ns, e, now)) {
+		if (name_usable(ns, e)) {
 			*v = e->view;
 			return FOUND_VIEW;
 		}
@@ -352,7 +353,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	else if (e->view == NULL)
 		return wait_for_turn(ns);
 	if (e->view != NULL && (e->state != NAME_WAITING ||
-	    name_usable(ns, e, now))) {
+	    name_usable(ns, e))) {
 		*v = e->view;
 		return FOUND_VIEW;
 	}
@@ -637,6 +638,14 @@ names_watched(struct names *ns, enum view_kind kind, const char *name)
 
 	return e != NULL &&
 	    (e->state == NAME_LIVE || e->state == NAME_WAITING);
+}
+
+bool
+names_waiting(struct names *ns, enum view_kind kind, const char *name)
+{
+	const struct name	*e = name_by_text(ns, kind, name);
+
+	return e != NULL && e->state == NAME_WAITING;
 }
 
 bool

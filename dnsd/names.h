@@ -90,6 +90,11 @@ struct names_ops {
 	/* Try to answer the query again, or, with `failed`, say SERVFAIL.  It
 	 * is freed afterwards. */
 	void	(*wake)(const struct parked *, bool failed, void *arg);
+	/*
+	 * Optional.  Asks catalogd to correct an old view before it serves.
+	 * Returns false if that is impossible.
+	 */
+	bool	(*correct)(enum view_kind, const char *name, void *arg);
 };
 
 struct names;
@@ -209,6 +214,8 @@ void names_denied(struct names *, enum view_kind, const char *name,
 size_t names_prune(struct names *, bool (*keep)(const struct view *, void *arg),
     void *arg);
 bool names_watched(struct names *, enum view_kind, const char *name);
+/* Is the name watched, and do its queries still wait for a view? */
+bool names_waiting(struct names *, enum view_kind, const char *name);
 bool names_has_view(struct names *, enum view_kind, const char *name);
 void names_tick(struct names *, uint64_t now);
 /* Milliseconds until names_tick() is due; 0: not before the next watch. */

@@ -30,6 +30,7 @@ struct name {
 	RB_ENTRY(name)		 queue_entry;
 	struct name_queue	*queue;		/* NULL: it cannot be evicted */
 	uint64_t		 queued_ms, queued_seq;	/* its place there */
+	uint64_t		 correcting_ms;	/* of ops->correct(), or 0 */
 	bool			 reused;	/* queried more than once */
 	bool			 pinned;	/* names_pin() */
 	bool			 saved;		/* the disk has a view of it */
@@ -137,7 +138,7 @@ void names_clear_removals(struct names *);
 /* Returns the milliseconds since the view was last confirmed. */
 uint64_t name_age(const struct name *, uint64_t now);
 /* May answers be made from the view now? */
-bool name_usable(const struct names *, const struct name *, uint64_t now);
+bool name_usable(const struct names *, const struct name *);
 /* Has it been unconfirmed for longer than a view may serve? */
 bool name_too_old(const struct names *, const struct name *, uint64_t now);
 /* From now on the view is not confirmed, and serves until it is too old. */

@@ -5,7 +5,8 @@
  * A view that is not confirmed any more is unsure, and serves for as long as
  * the configuration says.  One that was not followed for a while is old: it
  * serves only if there is no new one after NAMES_STALE_MS (RFC 8767), or at
- * once while catalogd is away.
+ * once while catalogd is away.  Hosts may have failed since, so catalogd first
+ * corrects it by what gossip knows.
  */
 #include <stdlib.h>
 
@@ -143,12 +144,11 @@ name_too_old(const struct names *ns, const struct name *e, uint64_t now)
 }
 
 bool
-name_usable(const struct names *ns, const struct name *e, uint64_t now)
+name_usable(const struct names *ns, const struct name *e)
 {
 	if (e->view == NULL)
 		return false;
-	return !e->old || e->state == NAME_LIVE || !ns->linked ||
-	    now - e->asked >= NAMES_STALE_MS;
+	return !e->old || e->state == NAME_LIVE || !ns->linked;
 }
 
 void
@@ -409,7 +409,22 @@ sweep_watched(struct names *ns, struct name_list *l, uint64_t idle,
 }
 
 /*
+ * Asks once for the correction of an old view, and returns true in that tick.
+ * A pinned view is left out, because the result would be sent to secondaries.
+ */
+static bool
+awaits_correction(struct names *ns, struct name *e, uint64_t now)
+{
+	if (e->correcting_ms == 0 && !e->pinned && ns->linked &&
+	    ns->ops->correct != NULL &&
+	    ns->ops->correct(e->kind, e->text, ns->arg))
+		e->correcting_ms = now;
+	return e->correcting_ms == now;
+}
+
+/*
  * Names without a new view after NAMES_STALE_MS are answered from the old one.
+ * They wait for its correction until the next tick.
  */
 static void
 sweep_waiting(struct names *ns, uint64_t now)
@@ -419,7 +434,8 @@ sweep_waiting(struct names *ns, uint64_t now)
  again:
 	TAILQ_FOREACH(e, &ns->waiting, entry)
 		if ((e->view != NULL || name_optional(e)) &&
-		    now - e->asked >= NAMES_STALE_MS) {
+		    now - e->asked >= NAMES_STALE_MS &&
+		    !awaits_correction(ns, e, now)) {
 			/* A woken query may move other names in the list. */
 			name_unsure(ns, e, now);
 			goto again;

@@ -105,7 +105,10 @@ void views_unreachable(struct views *);
  * what agents know.  The views that it has are not affected.
  */
 void views_silent(struct views *, bool);
-/* What a worker had before it was told of an error, or when it was asked. */
+/*
+ * What a worker had before it was told of an error, or when it was asked, or
+ * when it has waited too long for the first response of a server.
+ */
 void views_last(struct views *, unsigned worker, const struct msg_view *);
 /* ops.member() says something else now. */
 void views_members(struct views *);

@@ -3,6 +3,7 @@
  * by what agents know since (overlay.h).
  *
  *	VIEW with an error ---> dnsd's LAST_VIEW ---> VIEW, corrected
+ *	no VIEW in time    ---> the same
  *	news from gossip   ---> VIEW, if that changes it
  *	a server answers   ---> for a while what it says is corrected, too
  *	it has no leader   ---> as long as that lasts
@@ -249,6 +250,16 @@ views_last(struct views *vs, unsigned worker, const struct msg_view *m)
 	if (v == NULL)
 		return;
 	v->recalled = false;
+	/* The servers have neither responded nor failed in time. */
+	if ((v->sent | v->failed) == 0)
+		v->alone = true;
+	/* This worker's queries wait for the result. */
+	if (v->alone && (v->sent >> worker & 1) == 0) {
+		if (v->base == NULL)
+			set_base(vs, v, m);
+		tell_corrected(vs, v);
+		return;
+	}
 	/* Another may have sent its own, or a server has answered since. */
 	if (v->base != NULL || !is_behind(vs, v))
 		return;

@@ -126,7 +126,9 @@ web(void)
 static void
 setup(void)
 {
-	static const struct names_ops nops = { nothing, nothing, on_wake };
+	static const struct names_ops nops = {
+		.watch = nothing, .unwatch = nothing, .wake = on_wake
+	};
 	static const struct xfr_ops xops = { on_send, on_done, on_notify,
 				    wall, on_committed };
 	struct conf_agent	 a = { .domain = xstrdup("consul."),

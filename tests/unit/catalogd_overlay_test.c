@@ -338,6 +338,36 @@ START_TEST(silent_servers_are_not_waited_for)
 }
 END_TEST
 
+START_TEST(each_worker_that_has_waited_gets_its_old_view_corrected)
+{
+	struct bench				 b;
+	struct indexed_check_service_nodes	 a;
+	struct msg_view				 old;
+
+	bench_setup(&b);
+	follow_web(&b, &a);
+	schema_copy(&msg_view_schema, &old, &b.last);
+	views_forget(b.vs, 0);
+	b.n1 = MEMBER_FAILED;
+	for (unsigned worker = 0; worker < 2; worker++) {
+		views_watch(b.vs, worker, VIEW_SERVICE, "web", NULL);
+		bench_run(&b);
+		views_last(b.vs, worker, &old);
+		ck_assert_int_eq(b.sent, 2 + worker);
+		ck_assert(b.last.alone);
+		ck_assert_uint_eq(health_of_n1(&b), 2);
+	}
+	bench_list(&b, &a);
+	ck_assert(!b.last.alone);
+	/* An old view that comes after the servers' response is ignored. */
+	views_last(b.vs, 0, &old);
+	ck_assert(!b.last.alone);
+	schema_clear(&msg_view_schema, &old);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
 START_TEST(leader_that_comes_between_two_queries_is_noticed)
 {
 	struct bench				 b;
@@ -367,10 +397,9 @@ START_TEST(other_datacenters_are_not_corrected)
 	str_set(&m.datacenter, "dc2");
 	m.exists = true;
 	add_entry(&m, "n1");
-	/* Nobody has asked for it, or nothing has failed. */
+	/* Nobody has asked for it. */
 	views_last(b.vs, 0, &m);
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", "dc2");
-	views_last(b.vs, 0, &m);
 	ck_assert_int_eq(b.sent, 0);
 	bench_run(&b);
 	bench_list_error(&b, "No path to datacenter");
@@ -967,6 +996,7 @@ UNIT_MAIN("catalogd_overlay",
     servers_without_a_leader_have_not_the_last_word,
     silence_ends_only_the_wait_for_new_names,
     silent_servers_are_not_waited_for,
+    each_worker_that_has_waited_gets_its_old_view_corrected,
     leader_that_comes_between_two_queries_is_noticed,
     other_datacenters_are_not_corrected,
     agents_have_the_last_word_about_their_services,

@@ -26,6 +26,7 @@ struct world {
 	struct answer_conf	 conf;
 	struct nets		 own;
 	void			(*retry)(void);	/* of a query that is woken */
+	bool			 corrects;	/* catalogd gets old views */
 };
 
 static struct world	w;
@@ -65,7 +66,17 @@ on_wake(const struct parked *p, bool failed, void *arg)
 		w.retry();
 }
 
-static const struct names_ops ops = { on_watch, on_unwatch, on_wake };
+static bool
+on_correct(enum view_kind kind, const char *name, void *)
+{
+	if (w.corrects)
+		say("correct", kind, name);
+	return w.corrects;
+}
+
+static const struct names_ops ops = {
+	on_watch, on_unwatch, on_wake, on_correct
+};
 
 static void
 setup(void)
@@ -447,6 +458,42 @@ START_TEST(a_kept_view_waits_for_news_and_serves_without)
 }
 END_TEST
 
+/* Returns after a query for an idle name has waited NAMES_STALE_MS. */
+static void
+await_correction(void)
+{
+	w.corrects = true;
+	live_and_kept("web");
+	w.now += NAMES_IDLE_MS;
+	names_stale(w.ns, 1000000);
+	names_tick(w.ns, w.now);
+	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_WAIT);
+	park("q1");
+	w.now += NAMES_STALE_MS;
+	names_tick(w.ns, w.now);
+	expect("unwatch 1 web\nwatch 1 web\ncorrect 1 web\n");
+	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_WAIT);
+}
+
+START_TEST(a_kept_view_is_corrected_before_it_serves)
+{
+	await_correction();
+	names_corrected(w.ns, VIEW_SERVICE, "web",
+	    some_view(VIEW_SERVICE, "10.0.0.2"), false, w.now);
+	expect("wake 0 q1\n");
+}
+END_TEST
+
+START_TEST(a_kept_view_serves_if_no_correction_comes)
+{
+	await_correction();
+	w.now += NAMES_TICK_MS;
+	names_tick(w.ns, w.now);
+	expect("wake 0 q1\n");
+	ck_assert_int_eq(find(VIEW_SERVICE, "web"), FOUND_VIEW);
+}
+END_TEST
+
 START_TEST(an_error_ends_the_wait_for_news)
 {
 	live_and_kept("web");
@@ -811,6 +858,8 @@ main(void)
 	tcase_add_test(c, a_corrected_view_serves_no_longer_than_the_last_one);
 	tcase_add_test(c, what_servers_without_a_leader_have_does_not_grow_old);
 	tcase_add_test(c, a_kept_view_waits_for_news_and_serves_without);
+	tcase_add_test(c, a_kept_view_is_corrected_before_it_serves);
+	tcase_add_test(c, a_kept_view_serves_if_no_correction_comes);
 	tcase_add_test(c, an_error_ends_the_wait_for_news);
 	tcase_add_test(c, views_of_before_the_start_serve_without_catalogd);
 	tcase_add_test(c, a_name_that_left_the_list_is_not_kept);
