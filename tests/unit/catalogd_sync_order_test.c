@@ -5,6 +5,7 @@
  */
 #include <strings.h>
 
+#include "catalogd/agent/maintenance.h"
 #include "catalogd/agent/sync/sync.h"
 #include "common/types/errors.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -472,6 +473,101 @@ START_TEST(ids_that_differ_in_case_are_written_in_turn)
 }
 END_TEST
 
+/* Adds critical checks of the node, which are named n0, n1 and so on. */
+static void
+add_node_checks(unsigned n)
+{
+	char	json[64];
+
+	for (unsigned i = 0; i < n; i++) {
+		(void)snprintf(json, sizeof(json),
+		    "{\"Name\":\"n%u\",\"TTL\":\"1h\"}", i);
+		ck_assert_int_eq(register_check(w.agent, json, w.now, err,
+		    sizeof(err)), 0);
+		effects_clear(&w.effects);
+	}
+}
+
+START_TEST(critical_checks_of_the_node_arrive_before_any_service)
+{
+	char	id[16];
+
+	for (unsigned seed = 1; seed <= 10; seed++) {
+		setup(seed);
+		for (unsigned i = 0; i < 50; i++)
+			add_service(i, i, 1);
+		add_node_checks(100);
+		for (run(); count_rows(&w.ports) == 0;)
+			respond(random_slot(), NULL);
+		for (unsigned i = 0; i < 100; i++) {
+			(void)snprintf(id, sizeof(id), "n%u", i);
+			ck_assert_str_eq(row(&w.statuses, id), "critical");
+		}
+		drain();
+		assert_catalog_matches();
+		teardown();
+	}
+}
+END_TEST
+
+START_TEST(a_rejected_check_of_the_node_delays_services_only_briefly)
+{
+	int	tries = 0;
+
+	setup(1);
+	add_service(0, 0, 1);
+	add_node_checks(1);
+	for (run(); names_check(&w.call[0], "n0"); tries++) {
+		ck_assert_uint_eq(w.nopen, 1);
+		ck_assert_int_lt(tries, 10);
+		respond(0, ERR_LEADERSHIP_LOST);
+		ck_assert_uint_eq(calls_after_run(), 1);
+	}
+	ck_assert_int_gt(tries, 1);
+	ck_assert_str_eq(service_of(&w.call[0]), "s0");
+	teardown();
+}
+END_TEST
+
+START_TEST(a_check_of_the_node_that_keeps_changing_starves_no_service)
+{
+	setup(1);
+	add_service(0, 0, 1);
+	add_node_checks(1);
+	run();
+	for (int i = 0; count_rows(&w.ports) == 0; i++) {
+		ck_assert_int_lt(i, 10);
+		(void)update_check(w.agent, "n0", "passing", "", w.now);
+		(void)update_check(w.agent, "n0", "critical", "", w.now);
+		for (size_t slot = 0; slot < SYNC_SLOTS; slot++)
+			respond(slot, NULL);
+	}
+	teardown();
+}
+END_TEST
+
+START_TEST(a_maintenance_uses_its_own_token_if_that_of_its_service_is_denied)
+{
+	struct agent_maintenance	m = {
+		.enable = true, .service_id = (char[]){ "s0" }
+	};
+	struct agent_error		failure;
+	const char			*id = "_service_maintenance:s0";
+
+	setup(1);
+	w.needs_token = true;
+	add_service(0, 0, 1);
+	ck_assert_int_eq(agent_maintenance(w.agent, &m, "operator", w.now,
+	    &failure), 0);
+	run();
+	ck_assert(names_check(&w.call[0], id));
+	ck_assert(str_empty(w.call[0].put.token));
+	drain();
+	ck_assert_str_eq(row(&w.statuses, id), "critical");
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("catalogd_sync_order",
     the_catalog_ends_up_right_in_any_order,
     a_burst_fills_every_slot_and_a_slow_call_holds_back_no_other,
@@ -480,4 +576,8 @@ UNIT_MAIN("catalogd_sync_order",
     a_burst_that_reaches_a_rate_limit_goes_on_one_at_a_time,
     each_call_has_its_own_result,
     a_displaced_check_is_in_the_catalog_before_its_id_is_taken,
-    ids_that_differ_in_case_are_written_in_turn)
+    ids_that_differ_in_case_are_written_in_turn,
+    critical_checks_of_the_node_arrive_before_any_service,
+    a_rejected_check_of_the_node_delays_services_only_briefly,
+    a_check_of_the_node_that_keeps_changing_starves_no_service,
+    a_maintenance_uses_its_own_token_if_that_of_its_service_is_denied)

@@ -55,6 +55,7 @@ sync_free(struct sync *s)
 	for (size_t i = 0; i < SYNC_SLOTS; i++)
 		sync_write_clear(&s->writes[i]);
 	value_clear(K_BYTES, NULL, &s->services);
+	free(s->sent_ahead);
 	free(s);
 }
 

@@ -77,6 +77,8 @@ struct sync {
 	/* A write of this run has failed while others were under way. */
 	bool		 failed_in_burst, limited_in_burst;
 	bool		 serial;	/* The last run reached a rate limit. */
+	/* The node's last check that this run has sent ahead of a service. */
+	char		*sent_ahead;
 };
 
 /* ---- sync.c ---- */
@@ -108,6 +110,14 @@ void sync_compare(struct agent *, struct node_service_list *,
 /* These return borrowed strings.  The ID is empty for a check of the node. */
 const char *sync_owner_of(const struct unsynced *);
 const char *sync_service_of(const struct unsynced *);
+/* Returns the spare token of a check, which may be that of its service. */
+struct spare_token *sync_spare_of(struct agent *, struct local_check *);
+/* Returns true if the check would be sent with the same tokens as l. */
+bool sync_shares_tokens(struct agent *, const struct local_service *,
+    struct local_check *);
+/* Returns true if the check is sent in the registration of its service l. */
+bool sync_goes_with(struct agent *, const struct local_service *,
+    struct local_check *);
 /* Returns the item whose write can start now, or NULL. */
 struct unsynced *sync_choose(struct sync *);
 /* Returns true if the item must wait for a write other than own. */

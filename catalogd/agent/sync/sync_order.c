@@ -4,6 +4,9 @@
  * The servers may apply concurrent calls in any order.  So two writes are never
  * under way together if they concern the same service or the same check.  As in
  * the catalog, the case of IDs is ignored.
+ *
+ * An instance counts as healthy while the catalog lacks its critical checks.
+ * So those are sent with its registration, or are accepted before it starts.
  */
 #include <limits.h>
 #include <string.h>
@@ -11,6 +14,8 @@
 
 #include "catalogd/agent/second_id.h"
 #include "catalogd/agent/sync/sync_int.h"
+#include "common/types/maintenance.h"
+#include "common/types/names.h"
 
 /* No further write starts beyond this size, to spare the servers' memory. */
 #define WRITING_BYTES	(1u << 20)
@@ -18,6 +23,8 @@
 #define SKIPPED_MAX	(4 * SYNC_SLOTS)
 /* The most checks of a service that are examined for each of its writes. */
 #define SIBLINGS_MAX	64
+/* After so many failures, a critical check no longer holds back a service. */
+#define AHEAD_TRIES	3
 
 const char *
 sync_owner_of(const struct unsynced *u)
@@ -43,6 +50,37 @@ failures_of(struct agent *a, const struct unsynced *u)
 	l = agent_service_find(a, u->check->chk.service_id);
 	return l != NULL && l->failures > u->check->failures ? l->failures :
 	    u->check->failures;
+}
+
+/* ---- the checks in a service's registration ---- */
+
+/* Maintenance without a token uses that of its service. */
+struct spare_token *
+sync_spare_of(struct agent *a, struct local_check *c)
+{
+	struct local_service	*l;
+
+	return c->spare.secret == NULL && c->kind == CHECK_NONE &&
+	    (l = agent_service_find(a, c->chk.service_id)) != NULL ? &l->spare :
+	    &c->spare;
+}
+
+bool
+sync_shares_tokens(struct agent *a, const struct local_service *l,
+    struct local_check *c)
+{
+	return strcmp(agent_token_of(a, c->token),
+	    agent_token_of(a, l->token)) == 0 &&
+	    str_equal(sync_spare_of(a, c)->secret, l->spare.secret);
+}
+
+/* A maintenance has the operator's token, which may have ended since. */
+bool
+sync_goes_with(struct agent *a, const struct local_service *l,
+    struct local_check *c)
+{
+	return sync_shares_tokens(a, l, c) || (c->kind == CHECK_NONE &&
+	    str_equal(maintenance_check_target(c->chk.check_id), l->svc.id));
 }
 
 /* ---- conflicts ---- */
@@ -130,6 +168,79 @@ must_wait(const struct sync *s, const struct unsynced *u)
 	return u->check != NULL && displaces_unsynced(s->agent, u->check);
 }
 
+/* ---- critical checks go ahead of services ---- */
+
+static bool
+is_missing_failure(struct agent *a, const struct local_check *c)
+{
+	return c != NULL && !c->in_sync && c->failures < AHEAD_TRIES &&
+	    str_equal(c->chk.status, HEALTH_CRITICAL) &&
+	    !displaces_unsynced(a, c);
+}
+
+/* Each goes ahead once in a run, so one that flaps cannot starve services. */
+static struct local_check *
+next_node_failure(const struct sync *s)
+{
+	struct local_check	*c = NULL;
+
+	if (s->sent_ahead != NULL)
+		c = agent_check_find(s->agent, s->sent_ahead);
+	if (c != NULL && !str_empty(c->chk.service_id))
+		c = NULL;
+	do
+		c = agent_live_check_of(s->agent, "", c);
+	while (c != NULL && !is_missing_failure(s->agent, c));
+	return c;
+}
+
+static bool
+writes_node_failure(const struct sync *s)
+{
+	for (const struct write *w = s->writes; w < s->writes + SYNC_SLOTS; w++)
+		if (w->sync != NULL && w->push == PUSH_CHECK &&
+		    *w->service_id == '\0' && is_missing_failure(s->agent,
+		    agent_check_find(s->agent, w->id)))
+			return true;
+	return false;
+}
+
+/*
+ * Returns a critical check of l that has another token, or NULL.  Its write
+ * registers the service too.
+ */
+static struct local_check *
+separate_failure(struct agent *a, const struct local_service *l)
+{
+	struct local_check	*c = NULL;
+
+	while ((c = agent_live_check_of(a, l->svc.id, c)) != NULL)
+		if (is_missing_failure(a, c) && !sync_goes_with(a, l, c))
+			break;
+	return c;
+}
+
+/* Returns u, or a check that goes ahead of it, or NULL if u must wait. */
+static struct unsynced *
+failures_first(struct sync *s, struct unsynced *u)
+{
+	const struct local_service	*l;
+	struct local_check		*c;
+
+	l = agent_service_find(s->agent, sync_service_of(u));
+	if (l == NULL || l->in_sync)
+		return u;
+	if ((c = next_node_failure(s)) != NULL) {
+		if (sync_conflicts(s, &c->out, NULL))
+			return NULL;
+		str_set(&s->sent_ahead, c->chk.check_id);
+		return &c->out;
+	}
+	if (writes_node_failure(s))
+		return NULL;
+	return (c = separate_failure(s->agent, l)) != NULL ? &c->out : u;
+}
+
 /* ---- turns ---- */
 
 struct search {
@@ -185,8 +296,8 @@ has_room(const struct sync *s)
 	return s->nwrites < SYNC_SLOTS && bytes < WRITING_BYTES;
 }
 
-struct unsynced *
-sync_choose(struct sync *s)
+static struct unsynced *
+next_in_turn(struct sync *s)
 {
 	/* Full runs keep to the turns, so new items cannot starve a retry. */
 	struct search	 q = { .fresh_first = !s->full, .skip_waiting = true };
@@ -201,6 +312,14 @@ sync_choose(struct sync *s)
 	/* Two services can have displaced each other's checks. */
 	q.skip_waiting = false;
 	return u != NULL ? u : find_item(s, &q);
+}
+
+struct unsynced *
+sync_choose(struct sync *s)
+{
+	struct unsynced	*u = next_in_turn(s);
+
+	return u != NULL ? failures_first(s, u) : NULL;
 }
 
 bool

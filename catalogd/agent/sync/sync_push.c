@@ -95,17 +95,6 @@ send_call(struct write *w, const char *method, struct schema *schema,
 	    s->ops.arg);
 }
 
-/* Maintenance without a token uses that of its service. */
-static struct spare_token *
-spare_of_check(struct agent *a, struct local_check *c)
-{
-	struct local_service	*l;
-
-	return c->spare.secret == NULL && c->kind == CHECK_NONE &&
-	    (l = agent_service_find(a, c->chk.service_id)) != NULL ? &l->spare :
-	    &c->spare;
-}
-
 static char *
 token_in_use(const struct spare_token *spare, char *usual)
 {
@@ -218,10 +207,7 @@ push_service(struct write *w, struct local_service *l)
 	r.cause.by = l->by;
 	memset(&v, 0, sizeof(v));
 	for (c = NULL; (c = agent_check_of(a, l->svc.id, c)) != NULL;) {
-		if (c->deleted || c->in_sync ||
-		    strcmp(agent_token_of(a, c->token),
-		    agent_token_of(a, l->token)) != 0 ||
-		    !str_equal(spare_of_check(a, c)->secret, l->spare.secret))
+		if (c->deleted || c->in_sync || !sync_goes_with(a, l, c))
 			continue;
 		bytes += check_bytes(&c->chk);
 		values += CHECK_VALUES + c->chk.service_tags.n;
@@ -268,7 +254,7 @@ push_item(struct write *w, const struct unsynced *u)
 	struct local_service	*l = u->service;
 	struct local_check	*c = u->check;
 	char			*token = c != NULL ?
-	    token_in_use(spare_of_check(a, c), agent_check_token(a, c)) :
+	    token_in_use(sync_spare_of(a, c), agent_check_token(a, c)) :
 	    token_in_use(&l->spare, agent_token_of(a, l->token));
 
 	str_set(&w->owner, sync_owner_of(u));
@@ -322,6 +308,7 @@ sync_next(struct sync *s, uint64_t now)
 		start_writes(s);
 	if (s->nwrites > 0)
 		return;
+	str_set(&s->sent_ahead, NULL);
 	/* What failed in a burst may succeed alone, and is retried at once. */
 	s->changed |= s->failed_in_burst;
 	s->serial = s->limited_in_burst;
@@ -418,6 +405,19 @@ keep_why(struct write *w, const char *why, uint64_t now)
 		agent_untold_set(&c->untold, why, now);
 }
 
+/*
+ * Returns true if a check that was denied with its service is sent again
+ * separately, with its own token or by report_failure().
+ */
+static bool
+has_other_way(struct agent *a, struct local_check *c)
+{
+	const struct local_service *l = agent_service_find(a, c->chk.service_id);
+
+	return agent_check_failing(c) ||
+	    (l != NULL && !sync_shares_tokens(a, l, c));
+}
+
 /* What was sent is in sync, unless it changed in the meantime. */
 static void
 registered(struct write *w, bool refused)
@@ -458,9 +458,7 @@ registered(struct write *w, bool refused)
 		c = agent_check_find(a, w->sent[i].id);
 		if (c == NULL || c->gen != w->sent[i].gen)
 			continue;
-		/* It is sent again separately: see report_failure(). */
-		if (refused && w->push == PUSH_SERVICE &&
-		    agent_check_failing(c))
+		if (refused && w->push == PUSH_SERVICE && has_other_way(a, c))
 			continue;
 		agent_check_synced(a, c, true);
 		c->failures = 0;
@@ -501,16 +499,28 @@ end_as_agent(struct write *w)
 	return true;
 }
 
-/* A node check from a file also works if only the default token may write it. */
+/* Returns the agent's token that may write a check after a denial, or NULL. */
+static char *
+second_token(const struct agent *a, const struct local_check *c)
+{
+	/* A node check from a file also works with the default token. */
+	if (c->source == AGENT_FILE && str_empty(c->token))
+		return agent_token(a, TOKEN_DEFAULT);
+	/* A maintenance outlasts the token of the operator. */
+	if (c->kind == CHECK_NONE &&
+	    strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0)
+		return agent_token(a, TOKEN_AGENT);
+	return NULL;
+}
+
 static bool
-retry_as_default(struct write *w)
+retry_check(struct write *w)
 {
 	struct local_check	*c = pushed_check(w);
-	char			*token = agent_token(w->sync->agent,
-				    TOKEN_DEFAULT);
+	char			*token;
 
-	if (w->retried || c == NULL || c->source != AGENT_FILE ||
-	    !str_empty(c->token) ||
+	if (w->retried || c == NULL ||
+	    (token = second_token(w->sync->agent, c)) == NULL ||
 	    strcmp(token, agent_check_token(w->sync->agent, c)) == 0)
 		return false;
 	if (c->deleted)
@@ -540,7 +550,7 @@ switch_token(struct write *w, uint64_t now)
 		c = agent_check_any(w->sync->agent, w->id);
 	if (w->retried || (l == NULL && c == NULL))
 		return false;
-	spare = l != NULL ? &l->spare : spare_of_check(w->sync->agent, c);
+	spare = l != NULL ? &l->spare : sync_spare_of(w->sync->agent, c);
 	if (spare->secret == NULL)
 		return false;
 	spare->in_use = !spare->in_use;
@@ -592,7 +602,7 @@ refused(struct write *w, const char *error, uint64_t now)
 		r.resource = ACL_SERVICE;
 		r.name = str_or(l->svc.service, w->id);
 	} else if (c != NULL) {
-		r.own = str_or(spare_of_check(a, c)->secret, c->token);
+		r.own = str_or(sync_spare_of(a, c)->secret, c->token);
 		r.or_else = agent_check_fallback(c);
 		r.container = c->source == AGENT_CONTAINER;
 		r.resource = str_empty(c->chk.service_name) ? ACL_NODE :
@@ -752,7 +762,7 @@ sync_told(struct write *w, const char *error, uint64_t now)
 		else
 			refused(w, error, now);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(w) || retry_as_default(w))
+		if (end_as_agent(w) || retry_check(w))
 			return;
 		refused(w, error, now);
 		if (report_failure(w))
