@@ -17,6 +17,7 @@
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_notes.h"
+#include "catalogd/catalogd_sync.h"
 #include "catalogd/server/core/dispatch.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -163,6 +164,7 @@ on_look(void *arg)
 			ipc_send(child_link(c->child, PROC_GOSSIPD),
 			    IMSG_PROMOTE, 0, NULL, 0, -1);
 		take(c, meta.known_leader);
+		catalogd_sync_review_node(c);
 	} else if (c->leader->poll.call == NULL)
 		leader_poll(&c->leader->poll, NULL);
 }

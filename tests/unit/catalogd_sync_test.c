@@ -757,6 +757,31 @@ START_TEST(a_repair_does_not_undo_the_tags_of_a_registration)
 }
 END_TEST
 
+START_TEST(a_node_that_was_created_again_is_compared_at_once)
+{
+	struct bench	b;
+	struct held	h;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\"}", false, 0, err, sizeof(err));
+	held_service(&h, &b, "web");
+	h.list.node_services.node->create_index = 10;
+	full(&b, &h);
+	/* A server's own state can be older than the one that was compared. */
+	ck_assert(!sync_node_created(b.s, 9, b.now));
+	ck_assert(!sync_node_created(b.s, 10, b.now));
+	sync_run(b.s, b.now);
+	idle(&b);
+	ck_assert(sync_node_created(b.s, 20, b.now));
+	ck_assert(!sync_node_created(b.s, 20, b.now));
+	sync_run(b.s, b.now);
+	called(&b, "Catalog.NodeServiceList");
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(change_during_a_push_is_pushed_again)
 {
 	struct bench		 b;
@@ -1681,6 +1706,7 @@ UNIT_MAIN("catalogd_sync",
     changes_are_pushed_although_the_catalog_is_too_large_to_read,
     unknown_rows_are_removed_in_the_turns_of_their_service,
     tags_from_the_server_need_room_for_their_copies_in_checks,
+    a_node_that_was_created_again_is_compared_at_once,
     change_during_a_push_is_pushed_again,
     refused_by_acls_waits_for_the_next_full_run,
     the_refusal_of_a_node_ends_when_the_catalog_has_it,

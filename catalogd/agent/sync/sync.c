@@ -131,6 +131,21 @@ sync_full(struct sync *s, uint64_t now)
 		s->full_at = now;
 }
 
+bool
+sync_node_created(struct sync *s, uint64_t index, uint64_t now)
+{
+	const bool	again = s->node_index != 0 && index > s->node_index;
+
+	if (index > s->node_index)
+		s->node_index = index;
+	if (again) {
+		sync_say(s, NULL, false, "anti-entropy: this node was removed "
+		    "from the catalog; registering its services again");
+		sync_full(s, now);
+	}
+	return again;
+}
+
 void
 sync_repair(struct sync *s)
 {
@@ -320,9 +335,12 @@ compare(struct sync *s, const uint8_t *p, size_t len)
 	const char			*why;
 
 	if ((why = read_services(s, &remote)) == NULL &&
-	    (why = read_checks(s, p, len, &checks)) == NULL)
+	    (why = read_checks(s, p, len, &checks)) == NULL) {
+		s->node_index = remote.node != NULL ?
+		    remote.node->create_index : 0;
 		sync_compare(s->agent, &remote, &checks,
 		    s->repairing ? s->read_gen : UINT64_MAX);
+	}
 	schema_clear(&node_service_list_schema, &remote);
 	value_clear(K_LIST, &health_check_schema, &checks);
 	value_clear(K_BYTES, NULL, &s->services);

@@ -49,6 +49,12 @@ enum sync_heard sync_heard(const struct sync *);
 void sync_server_up(struct sync *, uint64_t now);
 void sync_full(struct sync *, uint64_t now);	/* at once */
 /*
+ * Reports the CreateIndex that this node has in a server's own state.  If the
+ * node is newer than the one that was compared, a full run is due at once and
+ * the result is true.
+ */
+bool sync_node_created(struct sync *, uint64_t index, uint64_t now);
+/*
  * Requests a repair: a full run that follows the pending changes, and reads
  * from the leader.  Requests within five seconds of one share the next.
  */

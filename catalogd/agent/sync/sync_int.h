@@ -66,6 +66,7 @@ struct sync {
 	uint64_t	 full_at;
 	uint64_t	 repair_at;	/* No repair starts before this time. */
 	uint64_t	 read_gen;	/* the agent's, when it began to read */
+	uint64_t	 node_index;	/* its CreateIndex; 0: not known */
 	uint64_t	 began_ms;	/* when this run began to push */
 	uint64_t	 up_at;		/* a server came during a run: try it
 					   then, should the run fail */
