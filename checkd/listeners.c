@@ -25,6 +25,7 @@ struct listener_watch {
 	struct inet_diag_req_v2		 query;
 	uint64_t			 cookie;	/* 0: no listener */
 	void				*arg;
+	bool				 direct;	/* not behind DNAT */
 };
 
 struct listeners {
@@ -96,26 +97,23 @@ has_other_end(const struct listeners *all, struct inet_diag_req_v2 query,
 	    response.found.id.idiag_dport != 0;
 }
 
-enum peer {
-	PEER_ELSEWHERE,		/* It would match a local wildcard listener. */
-	PEER_TRANSLATED,	/* Only its address is in this namespace. */
-	PEER_HERE
-};
-
-/* Linux reaches a second address of a subnet from the first, so they can differ. */
-static enum peer
-describe_peer(const struct listeners *all, int fd,
-    struct inet_diag_req_v2 *query)
+/*
+ * Returns true if the addresses show that the peer is this host.  Another host
+ * would match a local wildcard listener.
+ */
+static bool
+describe_peer(int fd, struct inet_diag_req_v2 *query,
+    struct sockaddr_storage *here)
 {
-	struct sockaddr_storage	here = { 0 }, peer = { 0 }, unmapped;
-	socklen_t		here_len = sizeof(here), peer_len = sizeof(peer);
+	struct sockaddr_storage	peer = { 0 }, unmapped;
+	socklen_t		here_len = sizeof(*here), peer_len = sizeof(peer);
 	uint8_t			ip[16];
 	size_t			len;
 
-	if (getsockname(fd, (struct sockaddr *)&here, &here_len) == -1 ||
+	if (getsockname(fd, (struct sockaddr *)here, &here_len) == -1 ||
 	    getpeername(fd, (struct sockaddr *)&peer, &peer_len) == -1 ||
 	    addr_from_bytes(ip, addr_to_bytes(&peer, ip), 0, &unmapped) == -1)
-		return PEER_ELSEWHERE;
+		return false;
 	len = addr_to_bytes(&unmapped, ip);
 	*query = (struct inet_diag_req_v2){
 		.sdiag_family = (uint8_t)unmapped.ss_family,
@@ -124,10 +122,7 @@ describe_peer(const struct listeners *all, int fd,
 		.id.idiag_cookie = { INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE }
 	};
 	memcpy(query->id.idiag_src, ip, len);
-	if (has_other_end(all, *query, &here))
-		return PEER_HERE;
-	return ip_is_loopback(ip, len) || addr_equal_ip(&here, &peer) ?
-	    PEER_TRANSLATED : PEER_ELSEWHERE;
+	return ip_is_loopback(ip, len) || addr_equal_ip(here, &peer);
 }
 
 static void
@@ -142,8 +137,10 @@ on_tick(void *arg)
 		TAILQ_REMOVE(&all->watches, w, entry);
 		TAILQ_INSERT_TAIL(&all->watches, w, entry);
 		previous = w->cookie;
-		if ((w->cookie = find_cookie(all, &w->query)) != previous)
-			all->fn(w->arg);
+		if ((w->cookie = find_cookie(all, &w->query)) == previous)
+			continue;
+		w->direct = false;
+		all->fn(w->arg);
 	}
 	ev_timer_set(all->tick, TICK_MS);
 }
@@ -189,26 +186,33 @@ listeners_watch(struct listeners *all, struct listener_watch **watch, int fd,
     void *arg)
 {
 	struct listener_watch	 next = { .arg = arg }, *w = *watch;
-	const enum peer		 peer = describe_peer(all, fd, &next.query);
-	const bool		 local = peer != PEER_ELSEWHERE;
+	struct sockaddr_storage	 here = { 0 };
+	bool			 local = describe_peer(fd, &next.query, &here);
+	bool			 same;
 
-	if (local && w != NULL &&
-	    memcmp(&w->query, &next.query, sizeof(w->query)) == 0) {
+	same = w != NULL &&
+	    memcmp(&w->query, &next.query, sizeof(w->query)) == 0;
+	next.direct = (local && same && w->direct) ||
+	    has_other_end(all, next.query, &here);
+	/* Linux reaches a second address of a subnet from the first. */
+	local = local || next.direct;
+	if (local && same) {
+		w->direct = next.direct;
 		/* It has returned, and may close again before its turn. */
 		if (w->cookie == 0)
 			w->cookie = find_cookie(all, &w->query);
-		return peer == PEER_HERE;
+		return next.direct;
 	}
 	listeners_unwatch(all, watch);
 	/* No lookup finds a listener behind DNAT, or one bound to a device. */
 	if (!local || (next.cookie = find_cookie(all, &next.query)) == 0)
-		return false;
+		return next.direct;
 	w = *watch = xcalloc(1, sizeof(*w));
 	*w = next;
 	TAILQ_INSERT_TAIL(&all->watches, w, entry);
 	if (all->count++ == 0)
 		ev_timer_set(all->tick, TICK_MS);
-	return peer == PEER_HERE;
+	return next.direct;
 }
 
 void

@@ -25,8 +25,8 @@ void listeners_free(struct listeners *);
  * Makes *watch follow the listener that the connected socket has reached.
  * *watch starts as NULL, and is NULL if that listener is not found on this host.
  *
- * Returns true if the watched listener has got the connection.  One that only
- * reserves a port for DNAT, as Docker's does, is watched too.
+ * Returns true if the connection ends in this network namespace.  A listener that
+ * only reserves a port for DNAT, as Docker's does, is watched too.
  */
 bool listeners_watch(struct listeners *, struct listener_watch **watch, int fd,
     void *arg);

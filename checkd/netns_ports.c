@@ -32,7 +32,7 @@ struct netns_ports {
 	const struct nets		*allow;
 	const struct netns_ops		*ops;
 	struct ev_timer			*tick;
-	int				 budget;	/* probes for this tick */
+	int				 budget;	/* in this tick */
 };
 
 enum finding { FOUND_OPEN, FOUND_CLOSED, FOUND_NOTHING };
@@ -68,13 +68,14 @@ examine(struct netns_ports *all, struct netns_watch *w)
 	w->silent = result == TCP_PROBE_SILENT ? w->silent + 1 : 0;
 	if (result == TCP_PROBE_OPEN)
 		return FOUND_OPEN;
-	if (result == TCP_PROBE_NOT_SENT ||
-	    (result == TCP_PROBE_SILENT && w->failed == 0 && may_be_busy(all, w)))
+	if (result == TCP_PROBE_NOT_SENT)
+		return FOUND_NOTHING;
+	if (result == TCP_PROBE_SILENT && w->failed == 0 && may_be_busy(all, w))
 		return FOUND_NOTHING;
 	return FOUND_CLOSED;
 }
 
-/* Returns true if the next probe is urgent, because it may confirm a failure. */
+/* Returns true if the next probe is urgent, as it may confirm a failure. */
 static bool
 take_turn(struct netns_ports *all, struct netns_watch *w)
 {
@@ -100,7 +101,8 @@ on_tick(void *arg)
 	struct watch_queue	 done = TAILQ_HEAD_INITIALIZER(done), *next;
 
 	while (all->budget > 0 && (w = TAILQ_FIRST(&all->watches)) != NULL) {
-		if (w->silent >= SILENT_MAX || !may_dial(all->allow, &w->peer)) {
+		if (w->silent >= SILENT_MAX ||
+		    !may_dial(all->allow, &w->peer)) {
 			netns_ports_unwatch(all, w->owner);
 			continue;
 		}

@@ -91,6 +91,19 @@ def probes_are_invisible() -> None:
     expect("a listener in the host's namespace is not", lambda: syns(8005) == app.requests == 1)
 
 
+def a_distant_host_is_not_probed() -> None:
+    """The box drops the first SYN, so the connection is as late as that of another host."""
+    box = box_of(HOST)
+    box.inside(subprocess.check_call, [
+        "nft", "add table ip far; add chain ip far in { type filter hook input priority 0; };"
+        "add rule ip far in tcp dport 8008 quota until 100 bytes drop"])
+    Application(box, 8008)
+    register("distant", f"{BOX}:8008")
+    before = syns(8008)
+    await_syns("other ports are probed", 8004, 5)
+    expect("but not one that has answered late", lambda: syns(8008) == before)
+
+
 def a_busy_instance_stays() -> None:
     app = Application(box_of(HOST), 8006)
     register("busy", f"{BOX}:8006")
@@ -149,6 +162,7 @@ def forbidden_targets_are_left_alone() -> None:
 
 processes_die()
 probes_are_invisible()
+a_distant_host_is_not_probed()
 a_busy_instance_stays()
 the_key_decides()
 probes_are_limited()
