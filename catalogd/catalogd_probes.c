@@ -6,7 +6,8 @@
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_probes.h"
 
-#define REVIEW_GAP_MS	1000	/* Each review walks the whole pool. */
+/* A review walks the whole pool, so a larger pool gets fewer of them. */
+#define PEERS_PER_MS	10
 
 static bool
 is_self(const struct catalogd *c, const struct peer *p)
@@ -131,7 +132,7 @@ probes_run(struct catalogd *c, uint64_t now)
 	old = w->peers;
 	describe_pool(c, &w->peers);
 	w->peers_changed = false;
-	w->peers_due_ms = now + REVIEW_GAP_MS;
+	w->peers_due_ms = now + c->lan.npeers / PEERS_PER_MS;
 	if (!schema_equal(&dns_peers_schema, &old, &w->peers))
 		for (unsigned i = 0; i < w->n; i++)
 			send_peers(c, w->link[i]);
