@@ -38,6 +38,7 @@ struct reach {
 	struct probe		*probe;		/* NULL before the first */
 	struct probe_list	 open, unused;	/* open: oldest first */
 	uint64_t		 heard_ms;	/* newest answered probe */
+	struct in6_addr		 heard;		/* its host, until it is asked */
 	uint64_t		 witness_ms;	/* last probe of a witness */
 	size_t			 witness;	/* whose turn it is */
 };
@@ -214,26 +215,40 @@ is_witnessed(const struct reach *r, const struct reach_host *h)
 	return r->heard_ms > h->began_ms || r->rules.members <= 2;
 }
 
-/* Probes the next witness, unless one got a probe for this round just now. */
+/* Returns false if the host, which may be NULL, cannot be a witness now. */
+static bool
+try_witness(struct reach *r, struct reach_host *h, uint64_t now)
+{
+	if (h == NULL || h->in_round || h->lost ||
+	    h->paid_ms > now + r->rules.share_ms ||
+	    !probe_begin(r, h, h->keeps_service, now))
+		return false;
+	r->witness_ms = now;
+	h->due_ms = later(h->due_ms, h->paid_ms);
+	return true;
+}
+
+/*
+ * Probes a witness, unless one got a probe for this round just now.  The host
+ * that has answered last comes first, because those of the rules may all be in
+ * the rack that has failed.
+ */
 static void
 ask_witness(struct reach *r, const struct reach_host *suspect, uint64_t now)
 {
 	const struct reach_rules	*rules = &r->rules;
-	struct reach_host		*h;
+	struct reach_host		*h = reach_hosts_find(&r->hosts, &r->heard);
 
 	if (r->witness_ms > suspect->began_ms &&
 	    now < r->witness_ms + REACH_WAIT_MS)
 		return;
+	r->heard = (struct in6_addr){ 0 };
+	if (h != NULL && !h->barred && try_witness(r, h, now))
+		return;
 	for (size_t n = 0; n < rules->nwitnesses; n++) {
 		h = host_use(r, &rules->witness[r->witness++ % rules->nwitnesses]);
-		if (h == NULL || h->in_round || h->lost ||
-		    h->paid_ms > now + rules->share_ms)
-			continue;
-		if (probe_begin(r, h, false, now)) {
-			r->witness_ms = now;
-			h->due_ms = later(h->due_ms, h->paid_ms);
-		}
-		return;
+		if (try_witness(r, h, now))
+			return;
 	}
 }
 
@@ -328,6 +343,7 @@ reach_answered(struct reach *r, unsigned id, uint64_t now)
 
 	note_round_trip(h, now - p->sent_ms);
 	r->heard_ms = later(r->heard_ms, p->sent_ms);
+	r->heard = h->target.host;
 	/* The port of the next query's service may be closed to this agent. */
 	if (p->at_service)
 		h->keeps_service = IN6_ARE_ADDR_EQUAL(&h->target.service,

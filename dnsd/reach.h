@@ -9,7 +9,7 @@
  *
  * A host is lost after REACH_TRIES silent tries, if it has ever answered.
  * Another host must have answered in the meantime, or else this agent may be
- * the one that is cut off.  Witnesses get a probe for that purpose.  A lost host
+ * the one that is cut off.  A witness gets a probe for that purpose.  A lost host
  * gets single tries, and returns with the first answer.
  */
 #ifndef DNSD_REACH_H

@@ -59,8 +59,8 @@ build(const struct answer_conf *conf, struct hint_table *hints,
 		struct view_entry	*e = VEC_ADD(&m.entries);
 
 		xasprintf(&e->node, "n%u", i);
-		str_set(&e->address, (service[i] & IPV6_ONLY) != 0 ?
-		    "2001:db8::1" : "10.0.0.1");
+		xasprintf(&e->address, "%s%u", (service[i] & IPV6_ONLY) != 0 ?
+		    "2001:db8::" : "10.0.0.", i + 1);
 		str_set(&e->service_id, "web");
 		e->port = i;
 		e->member = members;
@@ -117,6 +117,61 @@ START_TEST(answers_follow_the_rules)
 }
 END_TEST
 
+static void
+ignore_verdict(const struct in6_addr *, bool, void *)
+{
+}
+
+/* Sets the verdicts on the hosts.  Returns the instances that surely work. */
+static unsigned
+lose_hosts(struct reach *r, const struct view *v, const unsigned *service,
+    unsigned lost)
+{
+	unsigned	working = 0;
+
+	for (const struct inst *i = v->inst; i < v->inst + v->n; i++) {
+		const unsigned	n = service[i->port], bit = 1U << i->port;
+
+		if (STATE_OF(n) != MAINTENANCE)
+			reach_adopt(r, &i->member, (lost & bit) != 0);
+		if (STATE_OF(n) <= WARNING && HINT_OF(n) != HINT_DOWN &&
+		    (n & IPV6_ONLY) == 0)
+			working |= bit;
+	}
+	return working & ~lost;
+}
+
+START_TEST(lost_hosts_leave_but_never_with_the_last_address)
+{
+	const struct reach_ops	ops = { .changed = ignore_verdict };
+	struct hint_table	hints = { 0 };
+	struct answer_conf	conf = { .hints = &hints };
+
+	conf.reach = reach_new(&ops, NULL, 1);
+	ck_assert_int_eq(dns_zone_set(&conf.zone, "consul", NULL, "dc1"), 0);
+	for (unsigned n = 0; n < VARIANTS * VARIANTS * VARIANTS; n++) {
+		const unsigned	 s[] = { n % VARIANTS, n / VARIANTS % VARIANTS,
+				    n / VARIANTS / VARIANTS };
+		struct view	*v = build(&conf, &hints, s, true);
+
+		for (unsigned lost = 1; lost < 1U << INSTANCES; lost++) {
+			const unsigned	working = lose_hosts(conf.reach, v, s,
+					    lost);
+			const unsigned	got = selected(&conf, v, false);
+
+			if ((working != 0 && got != working) ||
+			    (got == 0 && expected(s, false, false) != 0) ||
+			    selected(&conf, v, true) != expected(s, true, false))
+				ck_abort_msg("instances %u, %u and %u with the "
+				    "lost hosts %u", s[0], s[1], s[2], lost);
+		}
+		view_free(v);
+	}
+	reach_free(conf.reach);
+	hint_table_set(&hints, NULL, 0);
+}
+END_TEST
+
 START_TEST(cached_remote_and_external_instances_take_no_hints)
 {
 	static const unsigned	 service[INSTANCES] = { HINT_DOWN };
@@ -147,5 +202,6 @@ END_TEST
 
 UNIT_MAIN("dnsd_hints",
     answers_follow_the_rules,
+    lost_hosts_leave_but_never_with_the_last_address,
     cached_remote_and_external_instances_take_no_hints,
     the_key_is_the_documented_hash)

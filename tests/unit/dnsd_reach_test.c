@@ -278,6 +278,20 @@ START_TEST(a_lost_host_leaves_and_returns)
 }
 END_TEST
 
+START_TEST(a_rare_query_finds_a_lost_rack_that_has_the_witnesses)
+{
+	world_start(30, 6);
+	run_for(1000);
+	for (unsigned k = 3; k < HOSTS; k++)
+		w.host[k].down = true;
+	query();
+	w.query_ms = REACH_NEVER;
+	run_for(201);
+	ck_assert_uint_eq(reach_count_lost(w.reach), 4);
+	world_stop();
+}
+END_TEST
+
 START_TEST(one_closed_port_removes_nothing)
 {
 	for (unsigned port = 0; port < 2; port++) {
@@ -327,7 +341,7 @@ END_TEST
 START_TEST(loss_and_delay_shorten_under_a_thousandth_of_the_answers)
 {
 	static const struct { unsigned members, hosts, rtt_ms; } net[] = {
-		{ 30, 20, 1 }, { 5000, 20, 1 }, { 30, 8, 50 }, { 30, 8, 100 }
+		{ 30, 20, 1 }, { 5000, 20, 1 }, { 30, 5, 50 }, { 30, 3, 100 }
 	};
 
 	for (size_t i = 0; i < NELEM(net); i++) {
@@ -524,6 +538,7 @@ END_TEST
 
 UNIT_MAIN("dnsd_reach",
     a_lost_host_leaves_and_returns,
+    a_rare_query_finds_a_lost_rack_that_has_the_witnesses,
     one_closed_port_removes_nothing,
     a_host_that_never_answers_stays_and_gets_few_probes,
     an_agent_that_is_cut_off_or_paused_removes_nothing,
