@@ -96,7 +96,8 @@ def load(hosts: list[Host], caller: Host) -> None:
     """Four busy processes run on each core"""
     # They are in the caller's namespace, so they end with the cluster.
     for _ in range(4 * len(os.sched_getaffinity(0))):
-        subprocess.Popen(["sh", "-c", "while :; do :; done"], stdout=subprocess.DEVNULL)
+        subprocess.Popen(["sh", "-c", "while :; do :; done"], stdout=subprocess.DEVNULL,
+                         start_new_session=True)
 
 
 FAULTS: dict[str, Callable[[Instance, Host], Iterator[float]]] = {

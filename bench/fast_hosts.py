@@ -64,7 +64,7 @@ class Instance:
         self.process = subprocess.Popen(
             ["nsenter", f"--net={namespace_file(self.namespace)}", sys.executable, "-SE",
              APPLICATION, str(self.port), str(warm_up_s)],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, start_new_session=True)
         assert self.process.stdout
         if not self.process.stdout.readline():
             raise OSError(f"the application on {self.namespace} has not started")
