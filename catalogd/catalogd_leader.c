@@ -17,8 +17,8 @@
 #include "catalogd/catalogd_dns.h"
 #include "catalogd/catalogd_leader.h"
 #include "catalogd/catalogd_notes.h"
-#include "catalogd/catalogd_sync.h"
 #include "catalogd/server/core/dispatch.h"
+#include "catalogd/store/store.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
@@ -152,6 +152,22 @@ on_leader(struct catalogd *c, bool known, const char *error)
 	take(c, known);
 }
 
+/*
+ * A server that autopilot has removed reads from its own state when it returns.
+ * That state has its services until the log has caught up, even if the server
+ * already hears the leader.
+ */
+static void
+sync_if_created_again(struct catalogd *c)
+{
+	const struct node	*n;
+
+	n = store_node(server_store(c->server), c->conf.node_name);
+	if (n != NULL && sync_node_created(c->sync, n->create_index,
+	    ev_now(c->ev)))
+		catalogd_wake(c);
+}
+
 static void
 on_look(void *arg)
 {
@@ -164,7 +180,7 @@ on_look(void *arg)
 			ipc_send(child_link(c->child, PROC_GOSSIPD),
 			    IMSG_PROMOTE, 0, NULL, 0, -1);
 		take(c, meta.known_leader);
-		catalogd_sync_review_node(c);
+		sync_if_created_again(c);
 	} else if (c->leader->poll.call == NULL)
 		leader_poll(&c->leader->poll, NULL);
 }

@@ -8,7 +8,6 @@
 #include "catalogd/catalogd_notes.h"
 #include "catalogd/catalogd_sync.h"
 #include "catalogd/handlers.h"
-#include "catalogd/store/store.h"
 #include "common/privsep/agent_log.h"
 #include "common/types/errors.h"
 
@@ -115,22 +114,6 @@ catalogd_sync_repeated(void *arg)
 		return;
 	sync_repair(c->sync);
 	catalogd_wake(c);
-}
-
-/*
- * A server that autopilot has removed reads from its own state when it returns.
- * That state has its services until the log has caught up, even if the server
- * already hears the leader.
- */
-void
-catalogd_sync_review_node(struct catalogd *c)
-{
-	const struct node	*n;
-
-	n = store_node(server_store(c->server), c->conf.node_name);
-	if (n != NULL && sync_node_created(c->sync, n->create_index,
-	    ev_now(c->ev)))
-		catalogd_wake(c);
 }
 
 /* ---- this node's coordinate ---- */

@@ -9,8 +9,6 @@
 void catalogd_sync_start(struct catalogd *, uint64_t seed);
 /* For agent_api_ops.repeated: compares the node with the catalog soon. */
 void catalogd_sync_repeated(void *);
-/* On a server: compares at once if the leader has created its node again. */
-void catalogd_sync_review_node(struct catalogd *);
 /* Cancels the calls.  The caller frees `sync` and `coord`. */
 void catalogd_sync_stop(struct catalogd *);
 
