@@ -255,7 +255,7 @@ udp_reply(struct udp *u, const struct origin *o, const uint8_t *p, size_t n)
 void
 udp_take(struct udp *u, const struct origin *o, const uint8_t *q, size_t n)
 {
-	uint8_t	out[DNS_UDP_MAX];
+	uint8_t	out[DNS_UDP_MAX] UNINITIALIZED;
 
 	udp_reply(u, o, out, u->query(o, q, n, out, u->arg));
 }

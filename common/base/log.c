@@ -245,7 +245,7 @@ passes(enum log_level level)
 static LOG_FMT(3, 0) void
 vlog(enum log_level level, int err, const char *fmt, va_list ap)
 {
-	char	text[TEXT_MAX];
+	char	text[TEXT_MAX] UNINITIALIZED;
 	size_t	n;
 	int	rc, saved = errno;
 
