@@ -15,6 +15,7 @@
 #include "common/types/cluster_id.h"
 #include "common/types/conf.h"
 #include "common/types/connect.h"
+#include "common/types/dns_peers.h"
 #include "common/types/msg.h"
 #include "common/types/container.h"
 #include "common/types/sidecar.h"

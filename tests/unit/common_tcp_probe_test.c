@@ -22,9 +22,10 @@ bind_to(const char *ip, struct sockaddr_storage *at)
 
 	ck_assert_int_eq(addr_parse(ip, 0, at), 0);
 	fd = socket(at->ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	if (unit_skip_if(bind(fd, (struct sockaddr *)at, addr_len(at)) == -1,
-	    "no IPv6"))
+	if (fd == -1 || bind(fd, (struct sockaddr *)at, addr_len(at)) == -1) {
+		ck_assert(unit_skip_if(at->ss_family == AF_INET6, "no IPv6"));
 		return -1;
+	}
 	ck_assert_int_eq(getsockname(fd, (struct sockaddr *)at, &len), 0);
 	return fd;
 }
@@ -91,6 +92,7 @@ START_TEST(a_full_accept_queue_is_silent)
 	int			caller = socket(AF_INET, SOCK_STREAM, 0);
 
 	p.fd = bind_to(loopback[0], &at);
+	ck_assert(p.fd >= 0 && caller >= 0);
 	ck_assert_int_eq(listen(p.fd, 0), 0);
 	ck_assert_int_eq(connect(caller, (struct sockaddr *)&at, addr_len(&at)), 0);
 	ck_assert_int_eq(poll(&p, 1, -1), 1);
