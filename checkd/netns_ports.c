@@ -12,8 +12,6 @@
 
 #define TICK_MS		200
 #define PROBES_MAX	20	/* per tick; the watches take turns */
-/* Behind DNAT, so many silent probes are blamed on a full accept queue. */
-#define SILENT_EXCUSED	2
 /* These end a watch, because its address may now lead out of this host. */
 #define SILENT_MAX	300
 
@@ -24,6 +22,7 @@ struct netns_watch {
 	struct sockaddr_storage		  peer;
 	unsigned			  failed, silent;	/* in a row */
 	bool				  behind_dnat;
+	bool				  silence_counts;
 };
 TAILQ_HEAD(watch_queue, netns_watch);
 
@@ -44,20 +43,22 @@ send_probe(struct netns_ports *all, const struct sockaddr_storage *to)
 	return tcp_probe_now(to);
 }
 
+static bool
+refuses_port_zero(struct netns_ports *all, struct sockaddr_storage to)
+{
+	addr_set_port(&to, 0);
+	return send_probe(all, &to) == TCP_PROBE_REFUSED;
+}
+
 /*
  * A port is silent if its namespace is gone, but also if its accept queue is
  * full, and a busy instance must stay in DNS.  A namespace that exists refuses
- * port 0.  Behind DNAT this host would do that, so only time can tell.
+ * port 0.  Behind DNAT or a firewall, nothing tells the two apart.
  */
 static bool
 may_be_busy(struct netns_ports *all, const struct netns_watch *w)
 {
-	struct sockaddr_storage unused = w->peer;
-
-	if (w->behind_dnat)
-		return w->silent <= SILENT_EXCUSED;
-	addr_set_port(&unused, 0);
-	return send_probe(all, &unused) == TCP_PROBE_REFUSED;
+	return !w->silence_counts || refuses_port_zero(all, w->peer);
 }
 
 static enum finding
@@ -83,7 +84,7 @@ take_turn(struct netns_ports *all, struct netns_watch *w)
 	const bool		was_closed = w->failed > 0;
 
 	if (finding == FOUND_NOTHING)
-		return w->behind_dnat && w->silent > 0;
+		return false;
 	w->failed = finding == FOUND_CLOSED ? w->failed + 1 : 0;
 	if (was_closed != (finding == FOUND_CLOSED))
 		all->ops->changed(w->arg);
@@ -183,6 +184,7 @@ netns_ports_watch(struct netns_ports *all, struct netns_watch **watch, int fd,
 		ev_timer_set(all->tick, TICK_MS);
 	w = *watch = xcalloc(1, sizeof(*w));
 	*w = next;
+	w->silence_counts = !w->behind_dnat && refuses_port_zero(all, w->peer);
 	TAILQ_INSERT_TAIL(&all->watches, w, entry);
 }
 

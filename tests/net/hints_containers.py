@@ -104,22 +104,31 @@ def a_distant_host_is_not_probed() -> None:
     expect("but not one that has answered late", lambda: syns(8008) == before)
 
 
-def a_busy_instance_stays() -> None:
-    app = Application(box_of(HOST), 8006)
-    register("busy", f"{BOX}:8006")
+def a_busy_instance_stays(name: str, host: str, port: int) -> None:
+    app = Application(box_of(HOST), port)
+    register(name, f"{host}:{port}")
     app.released.clear()
     app.listener.listen(0)
-    callers = [HOST.inside(socket.create_connection, (BOX, 8006)) for _ in range(2)]
-    await_syns("its full accept queue drops probes", 0, 10)
-    shell("pass" if is_listed("busy") else "fail", "a busy instance stays in DNS")
+    callers = [HOST.inside(socket.create_connection, (host, port)) for _ in range(2)]
+    await_syns("its full accept queue drops probes", port, 15)
+    shell("pass" if is_listed(name) else "fail", f"{name}: a busy instance stays in DNS")
     app.listener.listen(1024)
     app.released.set()
     for caller in callers:
         caller.close()
 
 
+def busy_instances_stay() -> None:
+    a_busy_instance_stays("busy", BOX, 8006)
+    a_busy_instance_stays("busy-dnat", HOST.address, 9006)
+    box = box_of(HOST)
+    box.inside(subprocess.check_call, ["nft", "add rule ip far in tcp dport 0 drop"])
+    a_busy_instance_stays("busy-firewall", BOX, 8009)
+    box.inside(subprocess.check_call, ["nft", "delete table ip far"])
+
+
 def the_namespace_vanishes() -> None:
-    names = ("bridge", "bridge6", "dnat", "dnat6", "reserved")
+    names = ("bridge", "bridge6")
     shell("unplug", HOST)
     for name in names:
         expect(f"{name}: it leaves while its run waits", lambda: has_left(name))
@@ -163,7 +172,7 @@ def forbidden_targets_are_left_alone() -> None:
 processes_die()
 probes_are_invisible()
 a_distant_host_is_not_probed()
-a_busy_instance_stays()
+busy_instances_stay()
 the_key_decides()
 probes_are_limited()
 the_namespace_vanishes()
