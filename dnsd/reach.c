@@ -348,7 +348,8 @@ reach_answered(struct reach *r, unsigned id, uint64_t now)
 	if (p->at_service)
 		h->keeps_service = IN6_ARE_ADDR_EQUAL(&h->target.service,
 		    &h->target.host);
-	h->known = true;
+	/* Behind a closed gossip port, silence says nothing about the host. */
+	h->known = h->known || !p->at_service;
 	end_probes_of(r, h);
 	set_lost(r, h, false);
 	round_end(r, h);

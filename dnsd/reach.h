@@ -7,7 +7,7 @@
  * because a new firewall rule may close only one.  A try stays open while the
  * next ones are sent, and any answer ends the round, even a refusal.
  *
- * A host is lost after REACH_TRIES silent tries, if it has ever answered.
+ * A host is lost after REACH_TRIES silent tries, if its gossip port has ever answered.
  * Another host must have answered in the meantime, or else this agent may be
  * the one that is cut off.  A witness gets a probe for that purpose.  A lost host
  * gets single tries, and returns with the first answer.

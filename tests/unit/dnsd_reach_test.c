@@ -305,6 +305,20 @@ START_TEST(one_closed_port_removes_nothing)
 }
 END_TEST
 
+/* Its other services may use UDP, or ports that are still open. */
+START_TEST(a_retired_service_behind_a_closed_gossip_port_removes_nothing)
+{
+	world_start(30, 4);
+	w.host[2].drops[0] = true;
+	run_for(MINUTE_MS);
+	ck_assert(w.host[2].answered);
+	w.host[2].drops[1] = true;
+	run_for(MINUTE_MS);
+	ck_assert_uint_eq(w.verdicts, 0);
+	world_stop();
+}
+END_TEST
+
 START_TEST(a_host_that_never_answers_stays_and_gets_few_probes)
 {
 	world_start(30, 4);
@@ -540,6 +554,7 @@ UNIT_MAIN("dnsd_reach",
     a_lost_host_leaves_and_returns,
     a_rare_query_finds_a_lost_rack_that_has_the_witnesses,
     one_closed_port_removes_nothing,
+    a_retired_service_behind_a_closed_gossip_port_removes_nothing,
     a_host_that_never_answers_stays_and_gets_few_probes,
     an_agent_that_is_cut_off_or_paused_removes_nothing,
     loss_and_delay_shorten_under_a_thousandth_of_the_answers,
