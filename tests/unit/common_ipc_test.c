@@ -51,7 +51,7 @@ START_TEST(check_refuses_direction_size_and_descriptor)
 	    "descriptor missing");
 	ck_assert_str_eq(refusal(IMSG_SETUP, PROC_DISCOD, PROC_DNSD, 9, 1),
 	    "unexpected descriptor");
-	ck_assert_str_eq(refusal((enum imsg_type)126, PROC_DISCOD, PROC_DNSD, 9,
+	ck_assert_str_eq(refusal((enum imsg_type)0, PROC_DISCOD, PROC_DNSD, 9,
 	    0), "unknown message type");
 	ck_assert_str_eq(refusal((enum imsg_type)4000, PROC_DISCOD, PROC_DNSD,
 	    9, 0), "unknown message type");
@@ -89,7 +89,7 @@ END_TEST
 START_TEST(names_and_links_come_from_the_lists)
 {
 	ck_assert_str_eq(imsg_name(IMSG_CALL), "CALL");
-	ck_assert_str_eq(imsg_name((enum imsg_type)126), "?");
+	ck_assert_str_eq(imsg_name((enum imsg_type)0), "?");
 	ck_assert_str_eq(proc_name(PROC_DNSD), "dnsd");
 	ck_assert_str_eq(proc_user(PROC_CATALOGD), "_discodb");
 	ck_assert_str_eq(proc_name((enum proc)99), "?");
