@@ -53,7 +53,7 @@ refuses_port_zero(struct netns_ports *all, struct sockaddr_storage to)
 /*
  * A port is silent if its namespace is gone, but also if its accept queue is
  * full, and a busy instance must stay in DNS.  A namespace that exists refuses
- * port 0.  Behind DNAT or a firewall, nothing tells the two apart.
+ * port 0.  Behind DNAT or a firewall, the two cases look alike.
  */
 static bool
 may_be_busy(struct netns_ports *all, const struct netns_watch *w)
