@@ -60,6 +60,18 @@ check "and its service did not come earlier" came_first _service_maintenance:web
 eventually "the check is back" has_check probe
 check "and its service did not come earlier" came_first probe web11
 
+say "a check whose own token has ended"
+short_lived=$(new_token short-lived "$WEB")
+check "that token adds a check" as "$short_lived" node2 PUT agent/check/register \
+    '{ "Name": "orphan", "ServiceID": "web12", "TTL": "1h" }'
+check "it fails" as "$short_lived" node2 PUT agent/check/fail/orphan
+check "the token is deleted" delete_token "$short_lived"
+rejoin
+eventually "the check is back" has_check orphan
+check "and its service did not come earlier" came_first orphan web12
+check "the check passes" as "$web" node2 PUT agent/check/pass/orphan
+eventually "and so does its instance" like 'length == 1' admin GET 'health/service/web12?passing'
+
 say "the whole node, after the operator's token has ended"
 check "the operator drains it" as "$operator" node2 PUT "agent/maintenance?enable=true"
 check "it gets a failing check" as "$monitor" node2 PUT agent/check/register '{ "Name": "disk", "TTL": "1h" }'

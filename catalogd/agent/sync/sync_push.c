@@ -499,10 +499,16 @@ end_as_agent(struct write *w)
 	return true;
 }
 
-/* Returns the agent's token that may write a check after a denial, or NULL. */
+/* Returns another token that may write a check after a denial, or NULL. */
 static char *
-second_token(const struct agent *a, const struct local_check *c)
+second_token(struct agent *a, const struct local_check *c, const char *error)
 {
+	const struct local_service *l = agent_service_find(a, c->chk.service_id);
+
+	/* Without its check, the instance would count as passing. */
+	if (l != NULL && !c->deleted && !str_empty(c->token) &&
+	    err_is_acl_not_found(error))
+		return agent_token_of(a, l->token);
 	/* A node check from a file also works with the default token. */
 	if (c->source == AGENT_FILE && str_empty(c->token))
 		return agent_token(a, TOKEN_DEFAULT);
@@ -514,13 +520,13 @@ second_token(const struct agent *a, const struct local_check *c)
 }
 
 static bool
-retry_check(struct write *w)
+retry_check(struct write *w, const char *error)
 {
 	struct local_check	*c = pushed_check(w);
 	char			*token;
 
 	if (w->retried || c == NULL ||
-	    (token = second_token(w->sync->agent, c)) == NULL ||
+	    (token = second_token(w->sync->agent, c, error)) == NULL ||
 	    strcmp(token, agent_check_token(w->sync->agent, c)) == 0)
 		return false;
 	if (c->deleted)
@@ -592,7 +598,8 @@ refused(struct write *w, const char *error, uint64_t now)
 	struct refusal		 r = { .error = error };
 	char			 why[LOG_LINE_MAX];
 
-	if (w->push == PUSH_NODE || w->retried) {
+	if (w->push == PUSH_NODE || (w->retried &&
+	    (w->deregister || *w->service_id == '\0'))) {
 		r.or_else = TOKEN_AGENT;
 		r.resource = ACL_NODE;
 		r.name = a->conf.node_name;
@@ -762,7 +769,7 @@ sync_told(struct write *w, const char *error, uint64_t now)
 		else
 			refused(w, error, now);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(w) || retry_check(w))
+		if (end_as_agent(w) || retry_check(w, error))
 			return;
 		refused(w, error, now);
 		if (report_failure(w))
