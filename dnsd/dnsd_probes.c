@@ -7,7 +7,7 @@
  *	first ----> others	DNS_LOST: a host is lost, or no longer
  *	first ----> catalogd	the same, for the metric
  *
- * While the first worker is away, no host is lost.
+ * While the first worker is not running, no host is lost.
  */
 #include <string.h>
 

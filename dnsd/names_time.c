@@ -5,8 +5,8 @@
  * A view that is not confirmed any more is unsure, and serves for as long as
  * the configuration says.  One that was not followed for a while is old: it
  * serves only if there is no new one after NAMES_STALE_MS (RFC 8767), or at
- * once while catalogd is away.  Hosts may have failed since, so catalogd first
- * corrects it by what gossip knows.
+ * once while catalogd is not running.  Hosts may have failed since, so catalogd
+ * first corrects it by what gossip knows.
  */
 #include <stdlib.h>
 
