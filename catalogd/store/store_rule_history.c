@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
-#include "catalogd/store/template.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"
+#include "common/model/query_template.h"
 
 #define SELECTION_MAX	200	/* bytes */
 

@@ -11,11 +11,11 @@
 #include "catalogd/store/store_shared.h"
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_use.h"
-#include "catalogd/store/template.h"
 #include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/model/external.h"
 #include "common/model/owner.h"
+#include "common/model/query_template.h"
 #include "common/model/weight.h"
 
 /* A smaller account is cheaper to build again than to keep for every node. */

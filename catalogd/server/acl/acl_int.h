@@ -6,6 +6,7 @@
 
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "common/acl/object_name.h"
 #include "common/acl/template.h"
 
 #define ACL_RESERVED		"00000000-0000-0000-0000-0000000000"
@@ -20,10 +21,6 @@ bool acl_id_fits(const char *id, const char *what, struct reply *);
 void acl_id_make(struct server *, char id[37],
     bool (*is_free)(const struct server *, const char *id));
 bool acl_token_id_free(const struct server *, const char *id);
-/* Letters, digits, '-' and '_', that many at most. */
-bool acl_name_fits(const char *, size_t most);
-/* Letters, digits, '-', '_' and one '/', which is not the first character. */
-bool acl_policy_name_fits(const char *);
 
 /* Returns the policy with exactly this ID, or NULL. */
 const struct acl_policy *acl_policies_find(const struct acl_policy_vec *,

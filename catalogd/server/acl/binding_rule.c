@@ -11,7 +11,6 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 
-#define ROLE_NAME_MAX 256
 
 /* ---- names ---- */
 
@@ -97,7 +96,7 @@ login_token_name(const struct acl_auth_method *m,
 static bool
 role_fits(const char *name)
 {
-	return acl_name_fits(name, ROLE_NAME_MAX);
+	return acl_name_fits(name, ACL_ROLE_NAME_MAX);
 }
 
 static void

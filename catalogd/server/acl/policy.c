@@ -17,8 +17,6 @@
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"
 
-#define BUILTIN_PREFIX	"builtin/"
-#define ROLE_NAME_MAX	256
 #define NAME_RULE	"Only alphanumeric characters, '-' and '_' are allowed"
 
 static void
@@ -269,9 +267,8 @@ builtin_name(const char *id)
 static bool
 takes_reserved_name(const struct acl_policy *p)
 {
-	if (strncasecmp(p->name, BUILTIN_PREFIX, strlen(BUILTIN_PREFIX)) != 0)
-		return false;
-	return strcmp(str_or(p->id, ""), ACL_POLICY_READ_ONLY) != 0;
+	return acl_policy_name_is_reserved(p->name) &&
+	    strcmp(str_or(p->id, ""), ACL_POLICY_READ_ONLY) != 0;
 }
 
 static void
@@ -404,7 +401,7 @@ acl_policy_set_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, "Invalid Policy: invalid Name. " NAME_RULE);
 	else if (takes_reserved_name(p))
 		reply_error(r, "Invalid Policy: invalid Name. Names that begin "
-		    "with '" BUILTIN_PREFIX "' are reserved");
+		    "with '" ACL_BUILTIN_PREFIX "' are reserved");
 	else if (create)
 		policy_create(srv, p, r);
 	else
@@ -615,7 +612,7 @@ acl_role_set_write(struct server *srv, void *arg, struct wbuf *entry,
 
 	if (str_empty(role->name))
 		reply_error(r, "Invalid Role: no Name is set");
-	else if (!acl_name_fits(role->name, ROLE_NAME_MAX))
+	else if (!acl_name_fits(role->name, ACL_ROLE_NAME_MAX))
 		reply_error(r, "Invalid Role: invalid Name. " NAME_RULE);
 	else if (create)
 		role_create(srv, role, r);

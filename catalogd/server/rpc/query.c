@@ -16,11 +16,12 @@
 #include "catalogd/server/rpc/query_resolve.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/sort_rtt.h"
-#include "catalogd/store/template.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"
 #include "common/model/definition.h"
+#include "common/model/query_template.h"
+#include "common/model/query_validate.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 
@@ -29,55 +30,14 @@
 
 /* ---- writing ---- */
 
-/* Consul shows this in place of a token, so it must not be written as one. */
-#define REDACTED "<hidden>"
-
-static void
-check_dns_ttl(const char *ttl, struct reply *r)
-{
-	int64_t	ns;
-	char	why[512];
-
-	if (str_empty(ttl))
-		return;
-	if (dur_parse(ttl, &ns) == -1) {
-		dur_fault(ttl, why, sizeof(why));
-		reply_error(r, "Invalid prepared query: Bad DNS TTL '%s': %s",
-		    ttl, why);
-	} else if (ns < 0)
-		reply_error(r, "Invalid prepared query: DNS TTL '%lld', must "
-		    "be >=0", (long long)ns);
-}
-
 static void
 check_query(const struct prepared_query *q, struct reply *r)
 {
-	struct template *t;
-	char *why = NULL, meta[META_FAULT_MAX];
+	char *error = query_validate(q);
 
-	if (str_empty(q->name) && !template_is(q) && str_empty(q->session))
-		reply_error(r, "Invalid prepared query: Must be bound to a "
-		    "session");
-	else if (strcmp(str_or(q->token, ""), REDACTED) == 0)
-		reply_error(r, "Invalid prepared query: Bad Token '%s', it "
-		    "looks like a query definition with a redacted token was "
-		    "submitted", q->token);
-	else if (str_empty(q->service.service))
-		reply_error(r, "Invalid prepared query: Must provide a Service "
-		    "name to query");
-	else if (q->service.failover.nearest_n < 0)
-		reply_error(r, "Invalid prepared query: Bad NearestN '%lld', "
-		    "must be >= 0", (long long)q->service.failover.nearest_n);
-	else if (meta_fault(&q->service.node_meta, true, meta, sizeof(meta)))
-		reply_error(r, "Invalid prepared query: %s", meta);
-	else
-		check_dns_ttl(q->dns.ttl, r);
-	if (r->error != NULL || !template_is(q))
-		return;
-	if ((t = template_new(q, &why)) == NULL)
-		reply_error(r, "failed compiling template: %s", why);
-	template_free(t);
-	free(why);
+	if (error != NULL)
+		reply_error(r, "%s", error);
+	free(error);
 }
 
 static void
@@ -142,7 +102,7 @@ query_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 static void
 hide_token(char **token, const struct reply *r)
 {
-	static char hidden[] = REDACTED;
+	static char hidden[] = QUERY_HIDDEN_TOKEN;
 
 	if (r->acl != NULL && !str_empty(*token) &&
 	    !acl_allows(r->acl, ACL_ACL, MAY_WRITE, ""))

@@ -7,7 +7,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/query_resolve.h"
-#include "catalogd/store/template.h"
+#include "common/model/query_template.h"
 #include "common/query/scope.h"
 #include "common/types/errors.h"
 

@@ -10,9 +10,9 @@
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store.h"
 #include "catalogd/store/store_shared.h"
-#include "catalogd/store/template.h"
 #include "common/base/util.h"
 #include "common/model/owner.h"
+#include "common/model/query_template.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
 

@@ -4,8 +4,8 @@
  * ${name.suffix}, ${agent.segment} and ${match(N)}, which is the N-th group of
  * the template's regular expression on the name; $${ stands for ${.  Pure.
  */
-#ifndef CATALOGD_TEMPLATE_H
-#define CATALOGD_TEMPLATE_H
+#ifndef COMMON_MODEL_QUERY_TEMPLATE_H
+#define COMMON_MODEL_QUERY_TEMPLATE_H
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /*
- * Filling in templates.  See template.h.
+ * Filling in templates.  See query_template.h.
  */
-#include "catalogd/store/template.h"
+#include "common/model/query_template.h"
 
 #include <stdio.h>
 #include <stdlib.h>
