@@ -11,6 +11,7 @@
 #include "common/response/consul_version.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/object_text.h"
 
 #define KIND_OPTION(to)	{ "kind", OPT_STR, to, "<kind>",		\
 	"The kind of entry, such as service-defaults.", NULL }
@@ -85,16 +86,21 @@ report(struct answer *a, const char *done, const char *not_done,
 static bool
 load_entry(const char *file, struct config_entry *e)
 {
-	char	*source, *text, *error;
-	size_t	 len;
+	struct json	*tree;
+	char		*source, *text, *error;
+	size_t		 len;
 
 	xasprintf(&source, "%s%s", strcmp(file, "-") == 0 ? "" : "@", file);
 	text = text_of_argument(source, &len, "Failed to load data:");
 	free(source);
 	if (text == NULL)
 		return false;
-	error = strlen(text) != len ? xstrdup("it contains a NUL byte") :
-	    config_entry_from_text(text, e);
+	if (strlen(text) != len)
+		error = xstrdup("it contains a NUL byte");
+	else if ((tree = object_text_parse(text, &error)) != NULL) {
+		error = config_entry_from_json(tree, e);
+		json_free(tree);
+	}
 	free(text);
 	if (error == NULL)
 		return true;
