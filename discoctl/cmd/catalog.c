@@ -35,6 +35,21 @@ read_path(struct ctl *c, const char *all, const char *one, const char *name,
 	return path;
 }
 
+/*
+ * Returns true after an error if the list is empty, and the token can read none
+ * of the names.  A NULL name stands for all of the resource's names.
+ */
+static bool
+is_hidden(struct ctl *c, const struct answer *ans, const struct json *list,
+    const char *resource, const char *name)
+{
+	const struct list_names	 names = { SCOPE_SERVERS, resource,
+				    str_or(name, ""), str_empty(name) };
+
+	return (list == NULL || list->child == NULL) &&
+	    permission_hides_all(c, &names, ans, "Error! Nothing was listed");
+}
+
 int
 cmd_catalog_datacenters(struct ctl *c, int argc, char **argv)
 {
@@ -133,6 +148,11 @@ cmd_catalog_nodes(struct ctl *c, int argc, char **argv)
 	free(path);
 	if (rc == -1)
 		return 1;
+	if (is_hidden(c, &ans, ans.json, "node", NULL) || (!str_empty(service) &&
+	    is_hidden(c, &ans, ans.json, "service", service))) {
+		answer_free(&ans);
+		return 1;
+	}
 	if (str_empty(service))
 		permission_warn(c, SCOPE_SERVERS, "node", "");
 	else
@@ -211,14 +231,20 @@ cmd_catalog_services(struct ctl *c, int argc, char **argv)
 	free(path);
 	if (rc == -1)
 		return 1;
-	if (node == NULL)
-		permission_warn(c, SCOPE_SERVERS, "service", "");
-	else
-		permission_warn_instances(c, SCOPE_SERVERS, NULL);
 	list = ans.json;
 	if (node != NULL)
 		list = list == NULL || list->type != JSON_OBJECT ? NULL :
 		    json_get(list, "Services");
+	/* The node can be given by its ID, which no rule names. */
+	if (is_hidden(c, &ans, list, "service", NULL) ||
+	    (node != NULL && is_hidden(c, &ans, list, "node", NULL))) {
+		answer_free(&ans);
+		return 1;
+	}
+	if (node == NULL)
+		permission_warn(c, SCOPE_SERVERS, "service", "");
+	else
+		permission_warn_instances(c, SCOPE_SERVERS, NULL);
 	if (c->format == NULL && (list == NULL || list->child == NULL)) {
 		fprintf(stderr, "No services match the given query - try "
 		    "expanding your search.\n");

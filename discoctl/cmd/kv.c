@@ -51,7 +51,20 @@ missing_key(void)
 	return 1;
 }
 
+/* Returns true after an error if the token could read none of the keys. */
+static bool
+is_hidden(struct ctl *c, const char *prefix, const struct answer *a,
+    const char *what)
+{
+	const struct list_names	 keys = { SCOPE_SERVERS, "key",
+				    prefix + strspn(prefix, "/"), true };
+
+	return first(a) == NULL && permission_hides_all(c, &keys, a, what);
+}
+
 /* ---- get ---- */
+
+#define NOT_LISTED	"Error! Nothing was listed"
 
 struct get {
 	bool		 base64, detailed, keys, recurse;
@@ -111,8 +124,10 @@ get_keys(struct ctl *c, const char *key, const struct get *g)
 	free(path);
 	free(params);
 	free(sep);
-	if (rc == -1)
+	if (rc == -1 || is_hidden(c, key, &a, NOT_LISTED)) {
+		answer_free(&a);
 		return 1;
+	}
 	if (json_wanted(c))
 		print_json_list(a.json);
 	else
@@ -148,8 +163,10 @@ get_tree(struct ctl *c, const char *key, const struct get *g)
 	rc = request_bytes(c, "GET", path, NULL, 0, "querying Consul agent",
 	    &a);
 	free(path);
-	if (rc == -1)
+	if (rc == -1 || is_hidden(c, key, &a, NOT_LISTED)) {
+		answer_free(&a);
 		return 1;
+	}
 	if (json_wanted(c))
 		print_json_list(a.json);
 	else
@@ -467,23 +484,6 @@ print_quoted(const char *s)
 	jw_free(jw);
 }
 
-/* Returns false after an error if the token could read none of the keys. */
-static bool
-check_export(struct ctl *c, const char *key, const struct answer *ans)
-{
-	const struct list_names	 keys = { SCOPE_SERVERS, "key",
-				    key + strspn(key, "/"), true };
-
-	if (first(ans) == NULL &&
-	    permission_test_names(c, &keys, ans, false) == PERMISSION_DENIED) {
-		permission_print_hidden(c, &keys, "Error! Nothing was exported");
-		return false;
-	}
-	if (ans->acls == ACLS_ON)
-		permission_warn_backup(c, "key", keys.name);
-	return true;
-}
-
 int
 cmd_kv_export(struct ctl *c, int argc, char **argv)
 {
@@ -501,10 +501,13 @@ cmd_kv_export(struct ctl *c, int argc, char **argv)
 	rc = request_bytes(c, "GET", path, NULL, 0, "querying Consul agent",
 	    &ans);
 	free(path);
-	if (rc == -1 || !check_export(c, key, &ans)) {
+	if (rc == -1 ||
+	    is_hidden(c, key, &ans, "Error! Nothing was exported")) {
 		answer_free(&ans);
 		return 1;
 	}
+	if (ans.acls == ACLS_ON)
+		permission_warn_backup(c, "key", key + strspn(key, "/"));
 	e = first(&ans);
 	printf("[%s", e == NULL ? "" : "\n");
 	for (; e != NULL; e = e->next) {

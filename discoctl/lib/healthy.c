@@ -89,26 +89,6 @@ healthy_add_target(const struct ctl *c, char **path)
 	add_param(path, c->target.stale ? "stale" : "consistent", "");
 }
 
-/* An agent without ACLs lists all members.  A tag shows if servers have any. */
-static bool
-servers_lack_acls(struct ctl *c)
-{
-	struct answer members;
-	bool lack = request(c, "GET", "/v1/agent/members", NULL, NULL,
-	    &members) == 0;
-
-	for (const struct json *j = first_of(members.json); j != NULL;
-	    j = j->next) {
-		const struct json *tags = json_get(j, "Tags");
-
-		if (str_equal(text_of(tags, "role"), "consul") &&
-		    !str_equal(str_or(text_of(tags, "acls"), "0"), "0"))
-			lack = false;
-	}
-	answer_free(&members);
-	return lack;
-}
-
 /*
  * Consul tests only single names, so any other name may be denied.  Its lists
  * are certainly whole only without ACLs, or for a pure management token.
@@ -123,7 +103,7 @@ is_unrestricted(struct ctl *c)
 	(void)request_any(c, "GET", "/v1/acl/token/self", NULL, NULL, &self);
 	policy = first_of(json_get(self.json, "Policies"));
 	if (self.status == 401)
-		is = servers_lack_acls(c);
+		is = permission_servers_lack_acls(c, NULL);
 	else
 		is = str_equal(text_of(policy, "ID"), ACL_POLICY_MANAGEMENT) &&
 		    policy->next == NULL &&

@@ -89,6 +89,28 @@ permission_test_current(struct ctl *c, enum permission_scope scope,
 	    permission_test(c, scope, resource, access, name);
 }
 
+bool
+permission_servers_lack_acls(struct ctl *c, const char *datacenter)
+{
+	struct answer	members;
+	size_t		servers = 0, open = 0;
+
+	(void)request(c, "GET", "/v1/agent/members", NULL, NULL, &members);
+	for (const struct json *j = members.json != NULL ? members.json->child :
+	    NULL; j != NULL; j = j->next) {
+		const struct json	*tags = json_get(j, "Tags");
+
+		if (!str_equal(text_of(tags, "role"), "consul"))
+			continue;
+		servers++;
+		open += str_equal(str_or(text_of(tags, "acls"), "0"), "0") &&
+		    (str_empty(datacenter) ||
+		    str_equal(text_of(tags, "dc"), datacenter));
+	}
+	answer_free(&members);
+	return servers > 0 && open == servers;
+}
+
 /* A client caches permissions, so it can miss a rule that has just changed. */
 enum permission
 permission_test_names(struct ctl *c, const struct list_names *n,
@@ -126,6 +148,16 @@ permission_print_hidden(struct ctl *c, const struct list_names *n,
 		fprintf(stderr, "at least one %s that starts with \"%s\"\n",
 		    n->resource, n->name);
 	token_hint(c);
+}
+
+bool
+permission_hides_all(struct ctl *c, const struct list_names *n,
+    const struct answer *empty, const char *what)
+{
+	if (permission_test_names(c, n, empty, false) != PERMISSION_DENIED)
+		return false;
+	permission_print_hidden(c, n, what);
+	return true;
 }
 
 static void

@@ -36,6 +36,13 @@ enum permission permission_test(struct ctl *, enum permission_scope,
 enum permission permission_test_current(struct ctl *, enum permission_scope,
     const char *resource, const char *access, const char *name);
 
+/*
+ * Returns true if the agent's members include servers, and none of those has
+ * ACLs.  They must be in the datacenter, unless that is NULL.  The status 401
+ * proves less, because a client without ACLs gives it in any cluster.
+ */
+bool permission_servers_lack_acls(struct ctl *, const char *datacenter);
+
 /* The names that a list can contain. */
 struct list_names {
 	enum permission_scope	 scope;
@@ -55,6 +62,9 @@ enum permission permission_test_names(struct ctl *, const struct list_names *,
 /* Prints the error for such a denial after what, as request() does. */
 void permission_print_hidden(struct ctl *, const struct list_names *,
     const char *what);
+/* Does both for a command that reads once.  Returns true after the error. */
+bool permission_hides_all(struct ctl *, const struct list_names *,
+    const struct answer *empty, const char *what);
 
 /*
  * Warns on standard error, at most once for each command, if the caller may not
