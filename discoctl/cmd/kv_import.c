@@ -3,6 +3,7 @@
  * as possible, so that one rollback can undo them.
  */
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -13,6 +14,7 @@
 #include "common/base/util.h"
 #include "common/model/lease.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/signals.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/lib/key_txn.h"
@@ -111,6 +113,53 @@ entry_ttl_fault(const struct json *e)
 	return ttl_fault(dur_parse(member_text(e, "ttl"), &ns) == 0 ? ns : 0);
 }
 
+/* Returns the first member that neither an export nor the API has, or NULL. */
+static const struct json *
+unknown_member(const struct json *e)
+{
+	static const char *const	 known[] = {
+		"key", "value", "flags", "ttl", "namespace", "CreateIndex",
+		"ModifyIndex", "LockIndex", "Session"
+	};
+
+	for (const struct json *m = e->child; m != NULL; m = m->next) {
+		bool	found = strcasecmp(m->key, "partition") == 0 &&
+		    str_equal(str_or(m->str, "default"), "default");
+
+		for (size_t i = 0; i < NELEM(known); i++)
+			found |= strcasecmp(m->key, known[i]) == 0;
+		if (!found)
+			return m;
+	}
+	return NULL;
+}
+
+/* Names the first such member.  The entries are valid. */
+static void
+warn_of_unknown(const struct json *list)
+{
+	const struct json	*first = NULL, *m;
+	size_t			 count = 0;
+
+	for (const struct json *e = list->child; e != NULL; e = e->next)
+		if ((m = unknown_member(e)) != NULL && count++ == 0)
+			first = m;
+	if (first != NULL)
+		fprintf(stderr, "Warning: skipping the unknown fields of %zu "
+		    "entr%s, such as \"%s\" in line %u\n", count,
+		    count == 1 ? "y" : "ies", first->key, first->line);
+}
+
+/* A misspelled "value" would empty the key.  The API's empty value is null. */
+static bool
+has_lost_value(const struct json *e)
+{
+	for (const struct json *m = e->child; m != NULL; m = m->next)
+		if (strcasecmp(m->key, "value") == 0)
+			return false;
+	return unknown_member(e) != NULL;
+}
+
 /* 0, or -1: said why not. */
 static int
 check_one(const struct json *e)
@@ -128,6 +177,10 @@ check_one(const struct json *e)
 	if (*key == '\0')
 		fprintf(stderr, "Error! Nothing was imported: line %u: the "
 		    "entry has no key\n", e->line);
+	else if (has_lost_value(e))
+		fprintf(stderr, "Error! Nothing was imported: line %u: key %s "
+		    "has no value, but the unknown field \"%s\"\n", e->line,
+		    key, unknown_member(e)->key);
 	else if (*ns != '\0' && strcmp(ns, "default") != 0)
 		fprintf(stderr, "Error! Nothing was imported: line %u: key %s "
 		    "is in namespace %s, but disco has no namespaces; remove "
@@ -247,20 +300,21 @@ may_roll_back(struct ctl *c, const char *folder, unsigned long long index)
 	return may;
 }
 
-static void
+/* Returns false if no rollback can undo the import. */
+static bool
 print_undo(struct ctl *c, const struct key_txn *t, unsigned long long index)
 {
 	const char	*first = t->ops[0].key, *dc = c->target.datacenter;
 	size_t		 len = strlen(first);
 	char		*folder;
+	bool		 may;
 
 	for (size_t i = 0; i < t->done; i++)
 		while (len > 0 && (first[len - 1] != '/' ||
 		    strncmp(first, t->ops[i].key, len) != 0))
 			len--;
 	folder = xstrndup(first, len);
-	fflush(stdout);
-	if (may_roll_back(c, folder, index))
+	if ((may = may_roll_back(c, folder, index)))
 		fprintf(stderr, installation_format("The import was split. If "
 		    "the keys have history, restore their previous values with "
 		    "\"discoctl kv rollback -recurse -index=%llu%s%s %s\".\n"),
@@ -268,6 +322,38 @@ print_undo(struct ctl *c, const struct key_txn *t, unsigned long long index)
 		    str_empty(dc) ? "" : shell_word(dc).text,
 		    shell_operands(str_or(folder, "/"), NULL).text);
 	free(folder);
+	return may;
+}
+
+static void
+print_stop(struct ctl *c, const struct key_txn *t, unsigned long long index)
+{
+	fprintf(stderr, "Stopped after %zu of %zu keys. To finish the import, "
+	    "repeat the command.\n", t->done, t->n);
+	if (index == 0 || !print_undo(c, t, index))
+		fprintf(stderr, "No history was found for these keys. To undo "
+		    "the import, restore their values from a backup or an "
+		    "earlier export.\n");
+}
+
+static volatile sig_atomic_t	stop_signal;
+
+/* The running request ends first, so its result is known.  A repeat kills. */
+static void
+on_stop(int sig)
+{
+	stop_signal = sig;
+	if (sig != SIGPIPE)
+		(void)signal(sig, SIG_DFL);
+}
+
+static void
+catch_stop_signals(void)
+{
+	static const int	signals[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM };
+
+	for (size_t i = 0; i < NELEM(signals); i++)
+		signals_catch(signals[i], on_stop);
 }
 
 static bool
@@ -280,18 +366,26 @@ write_keys(struct ctl *c, struct key_txn *t)
 	/* Consul's transactions would ignore a namespace, and not refuse it. */
 	if (strcmp(str_or(c->target.ns, "default"), "default") != 0)
 		t->ops_max = 1;
-	if (t->n > 1 && advice_wanted(c))
+	if (t->n > 1 && (advice_wanted(c) || key_txn_count(t) > 1))
 		index = rollback_index(c);
+	catch_stop_signals();
 	progress_begin("Importing keys");
-	while (good && t->done < t->n) {
+	while (good && stop_signal == 0 && t->done < t->n) {
 		progress_count(t->done, t->n);
 		good = key_txn_step(c, t);
 		while (shown < t->done)
 			printf("Imported: %s\n", t->ops[shown++].key);
 	}
-	if (index != 0 && t->requests > (good ? 1 : 0))
-		print_undo(c, t, index);
-	return good;
+	progress_end();
+	fflush(stdout);
+	if (t->done > 0 && t->done < t->n)
+		print_stop(c, t, index);
+	else if (index != 0 && t->requests > 1 && advice_wanted(c))
+		(void)print_undo(c, t, index);
+	signals_restore();
+	if (stop_signal != 0)
+		(void)raise(stop_signal);
+	return t->done == t->n;
 }
 
 static bool
@@ -399,6 +493,8 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 	rc = 0;
 	for (e = tree->child; e != NULL && rc == 0; e = e->next, total++)
 		rc = check_one(e);
+	if (rc == 0)
+		warn_of_unknown(tree);
 	if (rc == 0 && !import_entries(c, prefix, tree, total))
 		rc = -1;
 	json_free(tree);
