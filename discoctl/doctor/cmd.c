@@ -104,25 +104,66 @@ explain_silence(const struct ctl *c, const char *log_dir,
 
 /* ---- the host ---- */
 
+/* The kind's guess is for a cause that was not observed. */
+static void
+drop_guess(struct condition_report *r)
+{
+	str_set(&r->conditions.item[r->conditions.n - 1].guess, "");
+}
+
+static void
+report_mix(const struct name_server_mix *mix, struct condition_report *r)
+{
+	char	*text = host_mix_text(mix);
+
+	conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "", "%s", text);
+	conditions_advise(r, mix->rotates ? "Remove the option rotate from "
+	    "/etc/resolv.conf and list {} first, or let {2} forward the domain "
+	    "too." : "List {} first in /etc/resolv.conf, or let {2} forward the "
+	    "domain too.", mix->knows, mix->denies);
+	drop_guess(r);
+	free(text);
+}
+
+static void
+report_resolver(const char *fault, struct condition_report *r)
+{
+	char	*silence = host_resolver_silence();
+
+	conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "", "%s%s%s", fault,
+	    silence != NULL ? " " : "", str_or(silence, ""));
+	if (silence != NULL)
+		drop_guess(r);
+	free(silence);
+}
+
+static void
+check_resolver(struct ctl *c, const struct json *self, bool intended,
+    struct condition_report *r)
+{
+	struct name_server_mix	 mix;
+	char			*fault = host_resolver_fault(self);
+
+	if (host_resolver_is_mixed(self, fault != NULL, &mix))
+		report_mix(&mix, r);
+	else if (fault == NULL)
+		lookups_try(c, self, r);
+	else if (intended)
+		report_resolver(fault, r);
+	host_mix_clear(&mix);
+	free(fault);
+}
+
 static void
 check_dns(struct ctl *c, const struct json *self, struct condition_report *r)
 {
 	bool	 intended = host_resolver_is_intended(self);
-	char	*fault = host_dns_fault(self), *silence = NULL;
+	char	*fault = host_dns_fault(self);
 
 	if (fault != NULL)
 		conditions_add(r, CONDITION_DNS_UNREACHABLE, "", "%s", fault);
-	else if (!intended && !host_resolver_is_local())
-		return;
-	else if ((fault = host_resolver_fault(self)) == NULL)
-		lookups_try(c, self, r);
-	else if (intended) {
-		silence = host_resolver_silence();
-		conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "",
-		    "%s%s%s", fault, silence != NULL ? " " : "",
-		    str_or(silence, ""));
-	}
-	free(silence);
+	else if (intended || host_resolver_is_local())
+		check_resolver(c, self, intended, r);
 	free(fault);
 }
 

@@ -184,20 +184,24 @@ host_address_fault(const struct json *self, const char *name,
 	return fault;
 }
 
-/* Adds the name servers that the resolver uses. */
-static void
+/* Adds the name servers that the resolver uses.  Returns true if it rotates. */
+static bool
 read_name_servers(struct strs *servers)
 {
 	FILE	*file = fopen("/etc/resolv.conf", "re");
 	char	 line[256], server[64];
+	bool	 rotates = false;
 
 	if (file == NULL)
-		return;
-	while (servers->n < DNS_QUERY_SERVERS_MAX &&
-	    fgets(line, sizeof(line), file) != NULL)
-		if (sscanf(line, " nameserver %63s", server) == 1)
+		return false;
+	while (fgets(line, sizeof(line), file) != NULL)
+		if (strncmp(line, "options", strlen("options")) == 0)
+			rotates |= strstr(line, "rotate") != NULL;
+		else if (servers->n < DNS_QUERY_SERVERS_MAX &&
+		    sscanf(line, " nameserver %63s", server) == 1)
 			strs_add(servers, server);
 	(void)fclose(file);
+	return rotates;
 }
 
 /* Without a name server in the file, the resolver uses this host. */
@@ -207,7 +211,7 @@ host_resolver_is_local(void)
 	struct strs	servers = { 0 };
 	bool		local;
 
-	read_name_servers(&servers);
+	(void)read_name_servers(&servers);
 	local = servers.n == 0 || addr_names_loopback(servers.item[0]);
 	strs_clear(&servers);
 	return local;
@@ -220,13 +224,66 @@ host_resolver_silence(void)
 	struct strs	 servers = { 0 };
 	char		*text = NULL;
 
-	read_name_servers(&servers);
+	(void)read_name_servers(&servers);
 	if (servers.n > 0 &&
 	    dns_query_any(&servers, "localhost.") == WHY_DNS_SILENT)
 		xasprintf(&text, "The host's resolver does not answer at all: "
 		    "no name server in /etc/resolv.conf responds. Start or "
 		    "replace the one at %s.", servers.item[0]);
 	strs_clear(&servers);
+	return text;
+}
+
+/* The resolver tries the next server after an error, but not after a denial. */
+static void
+ask_name_servers(const struct strs *servers, const char *name,
+    struct name_server_mix *mix)
+{
+	for (size_t i = 0; i < servers->n; i++) {
+		int	code = dns_query(servers->item[i], name);
+
+		if (code == ns_r_noerror && mix->knows == NULL)
+			mix->knows = xstrdup(servers->item[i]);
+		else if ((code == ns_r_nxdomain || code == WHY_DNS_EMPTY) &&
+		    mix->denies == NULL && (mix->rotates || mix->knows == NULL))
+			mix->denies = xstrdup(servers->item[i]);
+	}
+}
+
+bool
+host_resolver_is_mixed(const struct json *self, bool failed,
+    struct name_server_mix *mix)
+{
+	struct strs	 servers = { 0 };
+	char		*name = test_name(self);
+
+	*mix = (struct name_server_mix){ .rotates = read_name_servers(&servers) };
+	if (name != NULL && servers.n > 1 && (failed || mix->rotates))
+		ask_name_servers(&servers, name, mix);
+	strs_clear(&servers);
+	free(name);
+	if (mix->knows != NULL && mix->denies != NULL)
+		return true;
+	host_mix_clear(mix);
+	return false;
+}
+
+void
+host_mix_clear(struct name_server_mix *mix)
+{
+	str_set(&mix->knows, NULL);
+	str_set(&mix->denies, NULL);
+}
+
+char *
+host_mix_text(const struct name_server_mix *mix)
+{
+	char	*text;
+
+	xasprintf(&text, "The name server %s answers for the agent's domain, "
+	    "but %s responds that such names do not exist. /etc/resolv.conf %s.",
+	    mix->knows, mix->denies, mix->rotates ? "has the option rotate, so "
+	    "lookups go to both" : "lists that one first");
 	return text;
 }
 

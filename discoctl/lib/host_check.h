@@ -31,6 +31,24 @@ char *host_resolver_fault(const struct json *self);
  * and none of them responds.  Otherwise it returns NULL.
  */
 char *host_resolver_silence(void);
+
+/* Two name servers in resolv.conf that disagree about the agent's domain. */
+struct name_server_mix {
+	char	*knows, *denies;
+	bool	 rotates;	/* Otherwise, the one that denies comes first. */
+};
+
+/*
+ * Returns true if such a pair makes lookups fail, and the caller then clears it.
+ * With "rotate" only some lookups fail, so that is tested even if the caller's
+ * own lookup has not failed.
+ */
+bool host_resolver_is_mixed(const struct json *self, bool failed,
+    struct name_server_mix *);
+void host_mix_clear(struct name_server_mix *);
+/* Returns sentences about what was observed, which the caller frees. */
+char *host_mix_text(const struct name_server_mix *);
+
 /* Returns true if the resolver shows signs of having been set up for disco. */
 bool host_resolver_is_intended(const struct json *self);
 /* Returns true if the resolver sends its queries to this host. */

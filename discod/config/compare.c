@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "discod/config/compare.h"
 #include "discod/config/config_int.h"
+#include "discod/config/entry_edits.h"
 
 #define BLANK_MAX	4096	/* A larger file does not count as empty. */
 
@@ -43,6 +44,22 @@ is_own(const struct comparison *c, const struct value *v)
 	    str_equal(v->where, c->kept));
 }
 
+/* Reports each edited entry.  Returns true if a restart applies anything. */
+static bool
+compare_entries(const struct comparison *c, const struct value *old,
+    const struct value *new)
+{
+	struct strs	edited = { 0 };
+	bool		restarts;
+
+	restarts = entry_edits_find(&old->list, &new->list, &edited);
+	for (size_t i = 0; i < edited.n; i++)
+		report(c, CHANGE_OF_ENTRY, str_or(new->where, ""),
+		    ENTRY_EDIT_TEXT ".", edited.item[i]);
+	strs_clear(&edited);
+	return restarts;
+}
+
 static void
 compare_key(const struct comparison *c, enum key key)
 {
@@ -54,6 +71,8 @@ compare_key(const struct comparison *c, enum key key)
 
 	if (value_equal(old, new) || (is_own(c, old) && !new->set) ||
 	    (is_own(c, new) && (!old->set || is_own(c, old))))
+		return;
+	if (key == KEY_CONFIG_ENTRIES && !compare_entries(c, old, new))
 		return;
 	if (new->set && !is_own(c, new))
 		report(c, change, path, "%s has a new value from %s.", path,

@@ -13,6 +13,7 @@ enum config_change {
 	CHANGE_RESTARTS,	/* Only a restart applies it. */
 	CHANGE_OF_HOST,		/* No setting has changed, but its result has. */
 	CHANGE_EMPTIED,		/* The subject is a file that is now empty. */
+	CHANGE_OF_ENTRY,	/* Nothing applies it.  The subject is its place. */
 	CHANGE_OVERRIDDEN	/* The subject is the place of the setting. */
 };
 
