@@ -15,15 +15,18 @@
 #include "common/entries/config_json.h"
 #include "common/entries/config_names.h"
 #include "common/entries/config_validate.h"
+#include "common/model/definition_file.h"
 #include "common/schema/walk.h"
 
 #define PATH_LEN	256
 #define DECODE_ERROR	"1 error(s) decoding:\n\n* "
+#define NEEDS_KIND	"an entry needs a Kind, such as \"service-defaults\""
 
 struct reader {
 	const char	*kind;
 	struct strs	 unknown;	/* an error for each unknown key */
 	char		*error;		/* the first value that does not fit */
+	bool		 plain;		/* Errors are ours, and not Consul's. */
 };
 
 static void conform_struct(struct reader *, const struct schema *,
@@ -109,6 +112,33 @@ conform_any(const char *kind, struct json *j)
 			conform_any(kind, j);
 }
 
+/* Reports a value that still has the wrong type after its conversion. */
+static void
+check_type(struct reader *rd, enum schema_kind kind, const struct json *j,
+    const char *path)
+{
+	const char	*wants;
+	enum json_type	 type = def_kind_json(kind, &wants);
+	int64_t		 ns;
+	bool		 fits = j->type == type;
+
+	if (!rd->plain || rd->error != NULL || wants == NULL ||
+	    j->type == JSON_NULL)
+		return;
+	if (kind == K_DUR)
+		fits = fits ? dur_parse(j->str, &ns) == 0 :
+		    j->type == JSON_NUMBER;
+	else if ((kind == K_INT || kind == K_UINT) && j->type == JSON_STRING)
+		fits = j->str[strspn(j->str, " +-0123456789")] == '\0';
+	if (!fits)
+		xasprintf(&rd->error, "line %u: %s is %s, but must be %s",
+		    j->line, path, j->type == JSON_ARRAY ? "a list" :
+		    j->type == JSON_OBJECT ? "an object" :
+		    j->type == JSON_BOOL ? "a boolean" :
+		    j->type == JSON_NUMBER ? "a number" :
+		    kind == K_DUR ? "no duration" : "a string", wants);
+}
+
 static void
 conform_scalar(struct reader *rd, enum schema_kind kind, struct json *j,
     const char *path)
@@ -126,6 +156,9 @@ conform_scalar(struct reader *rd, enum schema_kind kind, struct json *j,
 		loose_convert(j, JSON_NUMBER);
 	else if (kind == K_DUR)		/* text with a unit, or nanoseconds */
 		loose_value(j, JSON_NUMBER);
+	check_type(rd, kind, j, path);
+	if (rd->error != NULL)
+		return;
 	if (kind == K_STR && j->type == JSON_OBJECT)
 		xasprintf(&rd->error, DECODE_ERROR "'%s' expected type "
 		    "'string', got unconvertible type 'map[string]interface "
@@ -155,12 +188,13 @@ conform_value(struct reader *rd, enum schema_kind kind,
 	else if ((is_struct || kinds[kind].shape == SHAPE_MAP) &&
 	    j->type == JSON_ARRAY)
 		list_to_object(j);
-	if (is_struct) {
-		conform_struct(rd, sub, j, path);
+	if (!is_struct && kinds[kind].shape == SHAPE_VALUE) {
+		conform_scalar(rd, kind, j, path);
 		return;
 	}
-	if (kinds[kind].shape == SHAPE_VALUE) {
-		conform_scalar(rd, kind, j, path);
+	check_type(rd, kind, j, path);
+	if (is_struct) {
+		conform_struct(rd, sub, j, path);
 		return;
 	}
 	for (struct json *c = j->child; c != NULL; c = c->next) {
@@ -204,6 +238,9 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 			    here, config_key_is(c->key, "Namespace") ?
 			    ", namespaces are a consul enterprise feature" :
 			    lookalike_suffix(c->key));
+		if (rd->plain && rd->error == NULL && rd->unknown.n > 0)
+			xasprintf(&rd->error, "line %u: %s", c->line,
+			    rd->unknown.item[0]);
 		if (f == NULL)
 			continue;
 		json_set_key(c, f->name);
@@ -211,8 +248,9 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 		if (rd->error == NULL && str_equal(rd->kind, KIND_INTENTIONS) &&
 		    (*path != '\0' || f->kind == K_LIST) &&
 		    json_get(j, f->name) != c)
-			xasprintf(&rd->error, DECODE_ERROR "'%s' is given more "
-			    "than once; write all rules in one flat list", here);
+			xasprintf(&rd->error, "%s'%s' is given more than once; "
+			    "write all rules in one flat list",
+			    rd->plain ? "" : DECODE_ERROR, here);
 		if (f->kind == K_ANY)
 			conform_any(rd->kind, c);
 		else
@@ -221,17 +259,16 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 }
 
 static char *
-read_struct(const char *kind, struct schema *s, struct json *tree, void *obj)
+read_struct(struct reader rd, struct schema *s, struct json *tree, void *obj)
 {
-	struct reader	rd = { .kind = kind };
-	char		why[512];
+	char	why[512];
 
 	conform_struct(&rd, s, tree, "");
 	if (rd.error == NULL)
 		rd.error = errors_join(&rd.unknown);
 	strs_clear(&rd.unknown);
-	if (rd.error == NULL && schema_json_decode(s, tree, SJ_FOLD | SJ_DURNUM,
-	    obj, why, sizeof(why), NULL) == -1)
+	if (rd.error == NULL && schema_json_decode(s, tree, SJ_DURNUM |
+	    (rd.plain ? 0 : SJ_FOLD), obj, why, sizeof(why), NULL) == -1)
 		rd.error = xstrdup(why);
 	return rd.error;
 }
@@ -239,7 +276,8 @@ read_struct(const char *kind, struct schema *s, struct json *tree, void *obj)
 char *
 config_struct_from_json(struct schema *s, struct json *tree, void *obj)
 {
-	return read_struct("", s, tree, obj);
+	return read_struct((struct reader){ .kind = "", .plain = true }, s,
+	    tree, obj);
 }
 
 /* ---- kinds whose fields are not known ---- */
@@ -296,8 +334,8 @@ read_opaque(const char *kind, struct json *tree, struct config_entry *e)
 	return error;
 }
 
-char *
-config_entry_from_json(struct json *tree, struct config_entry *e)
+static char *
+read_entry(struct json *tree, struct config_entry *e, bool plain)
 {
 	const struct config_kind	*k;
 	const struct json		*kind;
@@ -312,17 +350,19 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 	}
 	if ((kind = json_get(tree, "Kind")) == NULL &&
 	    (kind = json_get(tree, "kind")) == NULL)
-		return xstrdup("Payload does not contain a kind/Kind key at "
-		    "the top level");
+		return xstrdup(plain ? NEEDS_KIND : "Payload does not contain "
+		    "a kind/Kind key at the top level");
 	if (kind->type != JSON_STRING)
-		return xstrdup("Kind value in payload is not a string");
+		return xstrdup(plain ? NEEDS_KIND :
+		    "Kind value in payload is not a string");
 	if ((k = config_kind(kind->str))->name == NULL) {
 		xasprintf(&error, ERR_CONFIG_KIND "%s", kind->str);
 		return error;
 	}
 	if (config_kind_opaque(k))
 		return read_opaque(k->name, tree, e);
-	if ((error = read_struct(k->name, k->schema, tree, e)) != NULL)
+	if ((error = read_struct((struct reader){ .kind = k->name,
+	    .plain = plain }, k->schema, tree, e)) != NULL)
 		return error;
 	str_set(&e->kind, k->name);
 	if (config_is(e, KIND_MESH))
@@ -330,6 +370,18 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 	else if (config_is(e, KIND_PROXY_DEFAULTS))
 		str_set(&e->name, PROXY_DEFAULTS_NAME);
 	return NULL;
+}
+
+char *
+config_entry_from_json(struct json *tree, struct config_entry *e)
+{
+	return read_entry(tree, e, false);
+}
+
+char *
+config_entry_from_file(struct json *tree, struct config_entry *e)
+{
+	return read_entry(tree, e, true);
 }
 
 char *

@@ -1,11 +1,11 @@
 /*
- * The reader of configuration entries, for other objects that users write in
- * JSON or HCL.
+ * The reader of configuration entries, for the files of "discoctl apply".  Its
+ * errors name the line, and do not have Consul's words.
  */
 #ifndef COMMON_ENTRIES_CONFIG_JSON_H
 #define COMMON_ENTRIES_CONFIG_JSON_H
 
-#include "common/schema/schema.h"
+#include "common/types/config_entry.h"
 
 /*
  * Converts a tree, which it modifies, into a zeroed struct that the caller
@@ -13,5 +13,7 @@
  * error.  Returns NULL, or an error that the caller frees.
  */
 char *config_struct_from_json(struct schema *, struct json *, void *obj);
+/* Like config_entry_from_json(). */
+char *config_entry_from_file(struct json *, struct config_entry *);
 
 #endif

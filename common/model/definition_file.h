@@ -24,6 +24,12 @@ bool check_def_read(struct json *, const char *path, struct check_def *,
     def_wrong_fn *, void *arg);
 
 /*
+ * Returns the type in which a file writes a field of that kind, and describes it
+ * in *wants.  That is NULL if any type is valid.
+ */
+enum json_type def_kind_json(enum schema_kind, const char **wants);
+
+/*
  * Returns true for the name of a hidden file that an editor, macOS or the
  * playbook in ansible/ leaves beside the real files.
  */

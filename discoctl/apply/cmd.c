@@ -10,24 +10,42 @@
 #include "discoctl/apply/fetch.h"
 #include "discoctl/apply/folder.h"
 #include "discoctl/apply/print.h"
+#include "discoctl/apply/selection.h"
 #include "discoctl/apply/write.h"
 
 #define EXIT_DIFFERS	2
 
+struct apply_options {
+	struct strs	prune;
+	uint64_t	min;
+	bool		yes, diff;
+};
+
+/* A folder without files is valid, but not one whose files were all skipped. */
 static bool
-make_plan(struct plan *p, const struct strs *prune)
+has_work(const struct plan *p)
+{
+	for (enum item_kind kind = 0; kind < ITEM_KINDS; kind++)
+		if (plan_covers(p, kind))
+			return true;
+	return !p->unused || plan_fail(p, "", "there is nothing to apply, "
+	    "because every file was skipped");
+}
+
+static bool
+make_plan(struct plan *p, const struct apply_options *o)
 {
 	if (!folder_read(p))
 		return false;
-	for (size_t i = 0; i < prune->n; i++)
-		if (!folder_prune(p, prune->item[i]))
+	for (size_t i = 0; i < o->prune.n; i++)
+		if (!folder_prune(p, o->prune.item[i]))
 			return false;
 	if (!fetch_keys(p) || !fetch_acl(p) || !fetch_queries(p) ||
-	    !fetch_entries(p))
+	    !fetch_entries(p) || !has_work(p))
 		return false;
 	plan_compare(p);
 	p->transactions = write_transactions(p);
-	return true;
+	return selection_check(p, o->min);
 }
 
 /* Prints the plan, carries it out if yes is set, and returns the status. */
@@ -62,8 +80,7 @@ run_plan(struct plan *p, bool yes, bool diff)
 }
 
 static int
-apply_folder(struct ctl *c, const char *folder, const struct strs *prune,
-    bool yes, bool diff)
+apply_folder(struct ctl *c, const char *folder, const struct apply_options *o)
 {
 	struct plan	 p = { .ctl = c };
 	size_t		 len = strlen(folder);
@@ -75,7 +92,7 @@ apply_folder(struct ctl *c, const char *folder, const struct strs *prune,
 	p.dir = dir = xstrndup(folder, len);
 	/* A stale read could report that nothing differs. */
 	c->target.stale = 0;
-	status = make_plan(&p, prune) ? run_plan(&p, yes, diff) : 1;
+	status = make_plan(&p, o) ? run_plan(&p, o->yes, o->diff) : 1;
 	plan_clear(&p);
 	free(dir);
 	return status;
@@ -84,15 +101,17 @@ apply_folder(struct ctl *c, const char *folder, const struct strs *prune,
 int
 cmd_apply(struct ctl *c, int argc, char **argv)
 {
-	struct strs		prune = { 0 };
-	bool			yes = false, diff = false;
+	struct apply_options	o = { .min = 1 };
 	const struct opt	opts[] = {
-		{ "diff", OPT_FLAG, &diff, NULL,
+		{ "diff", OPT_FLAG, &o.diff, NULL,
 		  "Show the old and new values, which may be secrets.", NULL },
-		{ "prune", OPT_LIST, &prune, "<path>",
+		{ "min", OPT_UINT, &o.min, "<n>",
+		  "Refuse to lower a query's healthy instances to fewer than "
+		  "this. Default: 1.", NULL },
+		{ "prune", OPT_LIST, &o.prune, "<path>",
 		  "Delete what has no file below this path in DIR, such as "
 		  "keys/shop/ or queries/. Can be repeated.", NULL },
-		{ "yes", OPT_FLAG, &yes, NULL,
+		{ "yes", OPT_FLAG, &o.yes, NULL,
 		  "Make the changes. Otherwise they are only listed.",
 		  NULL },
 		{ 0 }
@@ -101,13 +120,12 @@ cmd_apply(struct ctl *c, int argc, char **argv)
 
 	if ((first = options(c, opts, argc, argv, &status)) != -1) {
 		if (argc - first == 1 && *argv[first] != '\0')
-			status = apply_folder(c, argv[first], &prune, yes,
-			    diff);
+			status = apply_folder(c, argv[first], &o);
 		else {
 			fprintf(stderr, "Error! Specify one folder\n");
 			status = 1;
 		}
 	}
-	strs_clear(&prune);
+	strs_clear(&o.prune);
 	return status;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/model/query_validate.h"
 #include "common/types/errors.h"
 #include "discoctl/apply/fetch.h"
 #include "discoctl/apply/object.h"
@@ -84,8 +85,8 @@ fetch_list(struct plan *p, enum item_kind kind, char *path,
 }
 
 /* Consul 1.8 tells only by refusing the routes of ACLs. */
-static bool
-acls_are_off(struct plan *p)
+bool
+fetch_acls_are_off(struct plan *p)
 {
 	struct answer	 a;
 	char		*query, *path;
@@ -114,7 +115,7 @@ fetch_sees_all(struct plan *p, const char *resource, const char *prefix)
 	enum permission	result;
 	bool		keys = strcmp(resource, "key") == 0;
 
-	if (acls_are_off(p))
+	if (fetch_acls_are_off(p))
 		return true;
 	result = permission_test_current(p->ctl, SCOPE_SERVERS, resource,
 	    "read-prefix", prefix);
@@ -157,13 +158,14 @@ fetch_queries(struct plan *p)
 	for (wanted = s->wanted.item; wanted < s->wanted.item + s->wanted.n;
 	    wanted++) {
 		stored = plan_find(ITEM_QUERY, &s->stored, wanted->name);
-		if (stored == NULL && !acls_are_off(p) &&
+		if (stored == NULL && !fetch_acls_are_off(p) &&
 		    permission_test_current(p->ctl, SCOPE_SERVERS, "query",
 		    "read", wanted->name) != PERMISSION_ALLOWED)
 			return plan_fail(p, wanted->file, ERR_PERMISSION_DENIED
 			    ": the token needs query:read on \"%s\"",
 			    wanted->name);
-		if (stored != NULL && str_equal(stored->token, HIDDEN_TOKEN) &&
+		if (stored != NULL &&
+		    str_equal(stored->token, QUERY_HIDDEN_TOKEN) &&
 		    !str_equal(stored->text, wanted->text))
 			return plan_fail(p, wanted->file, "an update would "
 			    "remove the stored query's token, which only a "

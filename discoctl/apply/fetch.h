@@ -30,6 +30,8 @@ bool fetch_add(struct plan *, enum item_kind, struct json *);
 /* The same for all objects that a path lists.  It frees the path. */
 bool fetch_list(struct plan *, enum item_kind, char *path,
     const char *tolerated, const char *what);
+/* Returns true if the agent has no ACLs, and knows of no server with them. */
+bool fetch_acls_are_off(struct plan *);
 /* Returns true if the token can read all names with the prefix. */
 bool fetch_sees_all(struct plan *, const char *resource, const char *prefix);
 /* The same, as a condition for pruning. */

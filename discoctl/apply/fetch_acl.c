@@ -7,12 +7,15 @@
 #include <strings.h>
 
 #include "common/acl/acl.h"
+#include "common/acl/object_name.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "discoctl/apply/fetch.h"
 #include "discoctl/apply/object.h"
+#include "discoctl/lib/permission.h"
 
 #define NO_LOCAL_TOKENS	"Local tokens are disabled"
+#define NO_ACLS		"the servers have no ACLs"
 
 /* A list of policies lacks their rules. */
 static bool
@@ -62,6 +65,9 @@ complete_policy(struct plan *p, struct item *wanted)
 	    str_equal(stored->id, ACL_POLICY_READ_ONLY)))
 		return plan_fail(p, wanted->file, "the rules of a built-in "
 		    "policy cannot change");
+	if (stored == NULL && acl_policy_name_is_reserved(wanted->name))
+		return plan_fail(p, wanted->file, "names that begin with "
+		    ACL_BUILTIN_PREFIX " are reserved");
 	warning = acl_rules_warning(str_or(wanted->rules, ""),
 	    ACL_SYNTAX_CURRENT);
 	if (warning != NULL)
@@ -201,6 +207,14 @@ link_roles(struct plan *p)
 	return good;
 }
 
+/* The agent must confirm it, because a token may see only some members. */
+static bool
+servers_lack_acls(struct plan *p)
+{
+	return fetch_acls_are_off(p) &&
+	    permission_servers_lack_acls(p->ctl, p->ctl->target.datacenter);
+}
+
 bool
 fetch_acl(struct plan *p)
 {
@@ -208,6 +222,11 @@ fetch_acl(struct plan *p)
 
 	if (!plan_covers(p, ITEM_POLICY) && !plan_covers(p, ITEM_ROLE))
 		return true;
+	if (servers_lack_acls(p)) {
+		plan_skip_section(p, ITEM_POLICY, NO_ACLS);
+		plan_skip_section(p, ITEM_ROLE, NO_ACLS);
+		return true;
+	}
 	if (!read_policies(p) || !fetch_list(p, ITEM_ROLE,
 	    xstrdup("/v1/acl/roles"), NULL, "listing the roles"))
 		return false;

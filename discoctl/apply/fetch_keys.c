@@ -14,9 +14,8 @@
 #include "discoctl/apply/fetch.h"
 #include "discoctl/lib/key_txn.h"
 #include "discoctl/lib/key_write.h"
+#include "discoctl/lib/progress.h"
 
-/* With more top-level names than this, one list is faster. */
-#define READS_MAX	64
 /* In a listed name, U+FFFD stands for a byte that is not valid UTF-8. */
 #define REPLACEMENT	"\xef\xbf\xbd"
 
@@ -221,17 +220,20 @@ fetch_keys(struct plan *p)
 {
 	struct section		*s = &p->section[ITEM_KEY];
 	const struct item	*keys = s->wanted.item;
-	size_t			 n = s->wanted.n, groups = 0, size;
+	size_t			 n = s->wanted.n, size;
+	bool			 good = true;
 
 	if (!plan_covers(p, ITEM_KEY))
 		return true;
-	for (size_t i = 0; i < n; i += group_size(keys + i, n - i))
-		groups++;
-	for (size_t i = 0; i < n; i += size) {
-		size = groups > READS_MAX ? n : group_size(keys + i, n - i);
-		if (!read_group(p, keys + i, size))
-			return false;
+	progress_begin("Reading keys");
+	for (size_t i = 0; i < n && good; i += size) {
+		progress_count(i, n);
+		size = group_size(keys + i, n - i);
+		good = read_group(p, keys + i, size);
 	}
+	progress_end();
+	if (!good)
+		return false;
 	plan_sort(ITEM_KEY, &s->stored);
 	for (size_t i = 0; i < s->prune.n; i++)
 		if (!fetch_may_prune(p, "key", s->prune.item[i]))

@@ -6,11 +6,14 @@
  */
 #include <sys/stat.h>
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "common/base/charset.h"
 #include "common/base/file.h"
@@ -20,9 +23,11 @@
 #include "common/types/limits.h"
 #include "discoctl/apply/folder.h"
 #include "discoctl/apply/object.h"
+#include "discoctl/lib/file_names.h"
 
 #define FILES_MAX	2000000		/* links can multiply them */
 #define DEPTH_MAX	128
+#define SECTIONS	"keys, policies, roles, entries and queries"
 
 struct walk {
 	struct plan	*plan;
@@ -30,6 +35,7 @@ struct walk {
 	enum item_kind	 kind;
 	struct stat	 above[DEPTH_MAX];	/* the open folders */
 	size_t		 depth, files, bytes;
+	struct strs	 linked;	/* the top-level names that links use */
 };
 
 static bool visit(struct walk *, const char *file);
@@ -46,8 +52,7 @@ in_section(const char *file)
 static bool
 skip(struct walk *w, const char *file, const char *reason)
 {
-	fprintf(stderr, "Warning: skipped %s/%s: %s\n", w->plan->dir, file,
-	    reason);
+	plan_skip(w->plan, file, reason);
 	strs_add(&w->plan->section[w->kind].skipped, in_section(file));
 	return true;
 }
@@ -68,6 +73,47 @@ add_item(struct walk *w, const char *file)
 	return item;
 }
 
+/* A name such as db.orig is a backup only beside its original. */
+static bool
+is_backup(const char *path)
+{
+	const char	*base = strrchr(path, '/') + 1;
+	const char	*dot = strrchr(base, '.');
+	char		*original;
+	bool		 found;
+
+	if (fnmatch("?*~", base, 0) == 0 || fnmatch("#?*#", base, 0) == 0)
+		return true;
+	if (!str_equal(dot, ".orig") && !str_equal(dot, ".rej") &&
+	    !str_equal(dot, ".bak"))
+		return false;
+	original = xstrndup(path, (size_t)(dot - path));
+	found = access(original, F_OK) == 0;
+	free(original);
+	return found;
+}
+
+/*
+ * Returns the length of a file's value.  Editors end every line, so one line of
+ * text loses the file's last line end.  An empty second line keeps the first.
+ */
+static size_t
+value_length(const char *data, size_t len)
+{
+	size_t	line = 0;
+
+	while (line < len &&
+	    (data[line] == '\t' || !iscntrl((unsigned char)data[line])))
+		line++;
+	if (line == len || data[len - 1] != '\n' ||
+	    utf8_good(data, line) != line)
+		return len;
+	for (size_t i = line; i < len; i++)
+		if (data[i] != '\n' && (data[i] != '\r' || data[i + 1] != '\n'))
+			return len;
+	return len - (len >= 2 && data[len - 2] == '\r' ? 2 : 1);
+}
+
 static bool
 read_key(struct walk *w, const char *file, const char *path)
 {
@@ -75,6 +121,8 @@ read_key(struct walk *w, const char *file, const char *path)
 	char		*value;
 	size_t		 len;
 
+	if (is_backup(path))
+		return skip(w, file, "it is the backup of an editor or a merge");
 	if (utf8_good(file, strlen(file)) != strlen(file))
 		return plan_fail(w->plan, file, "the name is not valid UTF-8");
 	if (!utf8_printable(file))
@@ -84,7 +132,7 @@ read_key(struct walk *w, const char *file, const char *path)
 		return fail_to_read(w, file);
 	item = add_item(w, file);
 	item->name = xstrdup(in_section(file));
-	item->text = base64_text(value, len);
+	item->text = base64_text(value, value_length(value, len));
 	free(value);
 	return true;
 }
@@ -110,7 +158,7 @@ read_object(struct walk *w, const char *file, const char *path)
 	char		*text, *error;
 	unsigned	 odd;
 
-	if (strcasecmp(dot, ".md") == 0)
+	if (file_name_is_document(base))
 		return true;
 	if (strcasecmp(dot, ".hcl") != 0 && strcasecmp(dot, ".json") != 0)
 		return skip(w, file, "its name does not end in .hcl or .json");
@@ -138,9 +186,9 @@ is_full(const struct walk *w)
 }
 
 static int
-is_visible(const struct dirent *e)
+is_input(const struct dirent *e)
 {
-	return e->d_name[0] != '.';
+	return !file_name_is_incidental(e->d_name);
 }
 
 static bool
@@ -158,12 +206,14 @@ read_folder(struct walk *w, const char *file, const char *path,
 			return skip(w, file, "the link makes a loop");
 	if (w->depth == DEPTH_MAX)
 		return plan_fail(w->plan, file, "the folders nest too deeply");
-	if ((n = scandir(path, &list, is_visible, alphasort)) == -1)
+	if ((n = scandir(path, &list, is_input, alphasort)) == -1)
 		return fail_to_read(w, file);
 	w->above[w->depth++] = *st;
 	for (int i = 0; i < n; i++) {
 		xasprintf(&below, "%s/%s", file, list[i]->d_name);
-		if (!is_full(w) && !visit(w, below))
+		if (list[i]->d_name[0] == '.')
+			plan_skip(w->plan, below, "it is hidden");
+		else if (!is_full(w) && !visit(w, below))
 			valid = false;
 		free(below);
 		free(list[i]);
@@ -175,7 +225,7 @@ read_folder(struct walk *w, const char *file, const char *path,
 
 /* Returns why a link is not followed.  Otherwise, st describes its target. */
 static const char *
-follow(const struct walk *w, const char *path, struct stat *st)
+follow(struct walk *w, const char *path, struct stat *st)
 {
 	char		*real = realpath(path, NULL);
 	const char	*refusal = NULL;
@@ -187,6 +237,11 @@ follow(const struct walk *w, const char *path, struct stat *st)
 		refusal = "the link points out of the folder";
 	else if (strstr(real + len - 1, "/.") != NULL)
 		refusal = "the link points to a hidden file";
+	else {
+		real[len + strcspn(real + len, "/")] = '\0';
+		if (!strs_has(&w->linked, real + len))
+			strs_add(&w->linked, real + len);
+	}
 	free(real);
 	return refusal;
 }
@@ -242,6 +297,37 @@ names_are_unique(struct plan *p, enum item_kind kind)
 	return unique;
 }
 
+static bool
+is_section(const char *name)
+{
+	for (enum item_kind kind = 0; kind < ITEM_KINDS; kind++)
+		if (strcmp(name, item_names[kind].folder) == 0)
+			return true;
+	return false;
+}
+
+/* Names what is beside the sections, which can be a misspelled one. */
+static bool
+skip_others(struct walk *w)
+{
+	struct dirent	**list;
+	int		  n = scandir(w->root, &list, NULL, alphasort);
+
+	if (n == -1)
+		return fail_to_read(w, "");
+	for (int i = 0; i < n; i++) {
+		const char	*name = list[i]->d_name;
+
+		if (*name != '.' && !is_section(name) &&
+		    !file_name_is_document(name) && !strs_has(&w->linked, name))
+			plan_skip(w->plan, name, "only the folders " SECTIONS
+			    " are read");
+		free(list[i]);
+	}
+	free(list);
+	return true;
+}
+
 bool
 folder_read(struct plan *p)
 {
@@ -257,13 +343,14 @@ folder_read(struct plan *p)
 		if (!visit(&w, item_names[w.kind].folder) ||
 		    !names_are_unique(p, w.kind))
 			valid = false;
+	valid = skip_others(&w) && valid;
+	strs_clear(&w.linked);
 	free(w.root);
 	if (is_full(&w))
 		return plan_fail(p, "", "the folder has too many files, or too "
 		    "much data for this host's memory; split it");
 	if (valid && w.files == 0)
-		return plan_fail(p, "", "it has none of the folders keys, "
-		    "policies, roles, entries and queries");
+		return plan_fail(p, "", "it has none of the folders " SECTIONS);
 	return valid;
 }
 

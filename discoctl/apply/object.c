@@ -7,23 +7,23 @@
 #include <strings.h>
 
 #include "common/acl/acl.h"
+#include "common/acl/object_name.h"
 #include "common/acl/template.h"
-#include "common/base/duration.h"
+#include "common/base/log.h"
 #include "common/base/stamp.h"
 #include "common/base/util.h"
-#include "common/codec/hcl.h"
 #include "common/entries/config_entry.h"
 #include "common/entries/config_json.h"
 #include "common/entries/config_names.h"
 #include "common/entries/config_validate.h"
+#include "common/model/query_validate.h"
 #include "common/response/consul_version.h"
 #include "common/types/acl.h"
 #include "common/types/kv_session.h"
 #include "discoctl/apply/canonical.h"
 #include "discoctl/apply/object.h"
+#include "discoctl/lib/object_text.h"
 
-#define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
-			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 #define BUILT_IN	"it is built in"
 
 static struct json *
@@ -76,15 +76,6 @@ encode(struct schema *schema, const void *obj)
 	return jw;
 }
 
-static char *
-check_name(const char *name, const char *chars)
-{
-	if (*name != '\0' && name[strspn(name, chars)] == '\0')
-		return NULL;
-	return error_format("the name \"%s\" must consist of letters, digits, "
-	    "- and _", name);
-}
-
 /* ---- policies ---- */
 
 static char *
@@ -92,10 +83,12 @@ check_policy(const struct item *item)
 {
 	const char		*text = str_or(item->rules, "");
 	struct acl_rules	*rules;
-	char			*why = check_name(item->name, NAME_CHARS "/");
+	char			*why;
 
-	if (why != NULL)
-		return why;
+	if (!acl_policy_name_fits(item->name))
+		return error_format("the name \"%s\" must consist of at most "
+		    "%d letters, digits, - and _, and can have one / inside",
+		    item->name, ACL_POLICY_NAME_MAX);
 	if ((rules = acl_rules_parse(text, ACL_SYNTAX_CURRENT, &why)) == NULL)
 		return why;
 	acl_rules_drop(rules);
@@ -165,8 +158,11 @@ check_role(const struct acl_role *r, const char *name)
 	const struct acl_templated	*t = r->templated.item;
 	const struct acl_template	*known;
 	const char			*why;
-	char				*error = check_name(name, NAME_CHARS);
+	char				*error = NULL;
 
+	if (!acl_name_fits(name, ACL_ROLE_NAME_MAX))
+		return error_format("the name \"%s\" must consist of at most "
+		    "%d letters, digits, - and _", name, ACL_ROLE_NAME_MAX);
 	for (size_t i = 0; i < r->policies.n && error == NULL; i++)
 		if (str_empty(r->policies.item[i].name))
 			error = xstrdup("each of the Policies needs a Name");
@@ -219,12 +215,12 @@ object_role_policies(const struct item *role, struct strs *names)
 /* ---- queries ---- */
 
 static char *
-check_query(const struct prepared_query *q, const struct item *item)
+check_query(struct prepared_query *q, const struct item *item)
 {
 	const char	*type = q->template.type;
-	int64_t		 ns;
 
-	if (!str_empty(item->token) && strcmp(item->token, HIDDEN_TOKEN) != 0)
+	if (!str_empty(item->token) &&
+	    strcmp(item->token, QUERY_HIDDEN_TOKEN) != 0)
 		return xstrdup("a file must not have a Token; remove it, and "
 		    "the query keeps its stored token");
 	if (*item->name == '\0' && str_empty(type))
@@ -233,12 +229,8 @@ check_query(const struct prepared_query *q, const struct item *item)
 		return xstrdup("Template.Type must be name_prefix_match");
 	if (str_empty(q->service.service))
 		return xstrdup("Service.Service must name a service");
-	if (q->service.failover.nearest_n < 0)
-		return xstrdup("Failover.NearestN must not be negative");
-	if (!str_empty(q->dns.ttl) &&
-	    (dur_parse(q->dns.ttl, &ns) == -1 || ns < 0))
-		return xstrdup("DNS.TTL must be a duration such as \"10s\"");
-	return NULL;
+	str_set(&q->name, item->name);
+	return query_validate(q);
 }
 
 static char *
@@ -259,6 +251,18 @@ read_query(struct json *tree, struct item *item)
 		error = check_query(&q, item);
 	schema_clear(&prepared_query_schema, &q);
 	return error;
+}
+
+void
+object_query(const struct item *item, struct prepared_query *q)
+{
+	struct json	*tree = canonical_tree(item->text);
+	char		 why[256];
+
+	if (schema_json_decode(&prepared_query_schema, tree, SJ_DURNUM, q, why,
+	    sizeof(why), NULL) == -1)
+		fatalx("cannot decode the query %s: %s", item->name, why);
+	json_free(tree);
 }
 
 /* ---- entries ---- */
@@ -282,7 +286,7 @@ read_entry(struct json *tree, struct item *item)
 
 	xasprintf(&name, "%s/%s", json_text(tree, "Kind"),
 	    str_or(json_text(tree, "Name"), KIND_MESH));
-	if ((error = config_entry_from_json(tree, &e)) == NULL)
+	if ((error = config_entry_from_file(tree, &e)) == NULL)
 		error = config_entry_check(&e);
 	if (error == NULL) {
 		free(name);
@@ -325,11 +329,11 @@ object_load(enum item_kind kind, struct json *tree, struct item *item)
 char *
 object_parse(enum item_kind kind, const char *text, struct item *item)
 {
-	char		 why[512], *error;
-	struct json	*tree = hcl_parse(text, strlen(text), why, sizeof(why));
+	char		*error;
+	struct json	*tree = object_text_parse(text, &error);
 
 	if (tree == NULL)
-		return xstrdup(why);
+		return error;
 	if (tree->child == NULL)
 		error = xstrdup("the file defines nothing");
 	else if (kind == ITEM_POLICY && member(tree, "Rules") == NULL &&

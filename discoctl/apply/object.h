@@ -9,10 +9,8 @@
 #ifndef DISCOCTL_APPLY_OBJECT_H
 #define DISCOCTL_APPLY_OBJECT_H
 
+#include "common/types/kv_session.h"
 #include "discoctl/apply/plan.h"
-
-/* What the API shows instead of a token that the caller may not see. */
-#define HIDDEN_TOKEN	"<hidden>"
 
 /*
  * Validates a file's text, and fills in an item whose name is that of the file.
@@ -27,5 +25,7 @@ char *object_body(enum item_kind, const struct item *wanted,
     const struct item *stored);
 /* Adds the names of the policies that a role links to. */
 void object_role_policies(const struct item *role, struct strs *names);
+/* Fills in a query without its name and token.  The caller clears it. */
+void object_query(const struct item *, struct prepared_query *);
 
 #endif

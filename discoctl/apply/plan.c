@@ -31,15 +31,21 @@ clear_items(struct item_vec *list)
 	free(list->item);
 }
 
+static void
+clear_section(struct section *s)
+{
+	clear_items(&s->wanted);
+	clear_items(&s->stored);
+	strs_clear(&s->prune);
+	strs_clear(&s->skipped);
+	*s = (struct section){ 0 };
+}
+
 void
 plan_clear(struct plan *p)
 {
-	for (struct section *s = p->section; s < p->section + ITEM_KINDS; s++) {
-		clear_items(&s->wanted);
-		clear_items(&s->stored);
-		strs_clear(&s->prune);
-		strs_clear(&s->skipped);
-	}
+	for (enum item_kind kind = 0; kind < ITEM_KINDS; kind++)
+		clear_section(&p->section[kind]);
 	free(p->changes.item);
 }
 
@@ -143,6 +149,21 @@ plan_compare(struct plan *p)
 {
 	for (enum item_kind kind = 0; kind < ITEM_KINDS; kind++)
 		compare_section(p, kind);
+}
+
+void
+plan_skip(struct plan *p, const char *file, const char *reason)
+{
+	fprintf(stderr, "Warning: skipped %s/%s: %s\n", p->dir, file, reason);
+	p->unused = true;
+}
+
+void
+plan_skip_section(struct plan *p, enum item_kind kind, const char *reason)
+{
+	if (plan_covers(p, kind))
+		plan_skip(p, item_names[kind].folder, reason);
+	clear_section(&p->section[kind]);
 }
 
 bool

@@ -57,6 +57,7 @@ struct plan {
 	struct section		 section[ITEM_KINDS];
 	enum answer_acls	 acls;		/* as the responses report it */
 	bool			 consul_1_8;	/* they report nothing */
+	bool			 unused;	/* Some input was skipped. */
 	struct {
 		struct change	*item;
 		size_t		 n;
@@ -83,6 +84,10 @@ bool plan_covers(const struct plan *, enum item_kind);
 bool plan_deletes(const struct plan *, enum item_kind, const struct item *);
 /* Lists the changes.  The stored items must be sorted. */
 void plan_compare(struct plan *);
+/* Warns that a file or folder is not used, and why. */
+void plan_skip(struct plan *, const char *file, const char *reason);
+/* Skips a whole section in that way, if it has files. */
+void plan_skip_section(struct plan *, enum item_kind, const char *reason);
 /* Prints an error about a file, whose path is below the folder. */
 bool plan_fail(const struct plan *, const char *file, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/types/errors.h"
 #include "discoctl/apply/object.h"
 #include "discoctl/apply/write.h"
 #include "discoctl/lib/hint.h"
@@ -108,6 +109,15 @@ path_of(const struct plan *p, const struct change *c)
 	return wb_detach_str(&w);
 }
 
+/* The API gives these errors the same status as a change that is invalid. */
+static bool
+is_outage(const char *error)
+{
+	return err_is_not_executed(error) || err_is_leadership_lost(error) ||
+	    err_is_no_dc_path(error) || err_is_path_lost(error) ||
+	    err_is_connection_refused(error) || err_is_timeout(error);
+}
+
 /* With quiet, it does not print that the servers have rejected the change. */
 static enum outcome
 write_object(struct plan *p, struct change *c, bool quiet)
@@ -126,7 +136,7 @@ write_object(struct plan *p, struct change *c, bool quiet)
 	    "deleting", item_names[c->kind].noun, c->name);
 	if (request_any(p->ctl, method, path, body, what, &a) == 0) {
 		outcome = a.status == 200 ? DONE :
-		    a.status == 500 ? REJECTED : FAILED;
+		    a.status == 500 && !is_outage(a.body) ? REJECTED : FAILED;
 		if (outcome == FAILED || (outcome == REJECTED && !quiet))
 			print_response_error(p->ctl, what, path, &a);
 		else if (outcome == DONE && c->kind == ITEM_ENTRY &&

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "common/base/util.h"
+#include "common/model/query_validate.h"
 #include "common/types/errors.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/healthy.h"
@@ -14,7 +15,6 @@
 #include "discoctl/lib/prepared.h"
 
 #define NOT_GIVEN	UINT64_MAX
-#define TOKEN_HIDDEN	"<hidden>"
 
 /* A query, and the list in which it was looked up. */
 struct lookup {
@@ -269,58 +269,6 @@ change_failover(struct query_failover *f, const struct change *to)
 	return true;
 }
 
-static bool
-is_healthy(struct ctl *c, const struct query_service *s, const struct json *row)
-{
-	enum healthy_rule	 rule = s->only_passing ? HEALTHY_ONLY_PASSING :
-				    HEALTHY_WITH_WARNINGS;
-	struct json		*checks = prepared_checks(s, row);
-	bool			 healthy = true;
-
-	for (const struct json *j = checks->child; j != NULL; j = j->next)
-		healthy &= healthy_accepts(c, &rule, healthy_check_state(j));
-	free(checks);
-	return healthy;
-}
-
-static int
-count_healthy(struct ctl *c, const struct query_service *s,
-    struct healthy_count *n)
-{
-	struct answer	 list;
-	char		*path = prepared_path(s), *mismatch;
-	int		 rc;
-
-	healthy_add_target(c, &path);
-	rc = request(c, "GET", path, NULL, "counting the instances", &list);
-	free(path);
-	if (rc == -1)
-		return -1;
-	*n = (struct healthy_count){ .doubts = healthy_doubts(c, &list,
-	    s->service) };
-	for (const struct json *j = list.json == NULL ? NULL : list.json->child;
-	    j != NULL; j = j->next) {
-		if ((mismatch = prepared_mismatch(s, j)) == NULL) {
-			n->total++;
-			n->healthy += is_healthy(c, s, j);
-		}
-		free(mismatch);
-	}
-	answer_free(&list);
-	return 0;
-}
-
-static bool
-has_variables(const struct prepared_query *q)
-{
-	bool	has = strstr(str_or(q->service.service, ""), "${") != NULL;
-
-	for (size_t i = 0; i < q->service.tags.n; i++)
-		has |= strstr(str_or(q->service.tags.item[i], ""),
-		    "${") != NULL;
-	return has && !str_empty(q->template.type);
-}
-
 /* Returns the exit status, which is 0 if enough instances are healthy. */
 static int
 require_healthy(struct ctl *c, const struct prepared_query *q, uint64_t min)
@@ -331,13 +279,13 @@ require_healthy(struct ctl *c, const struct prepared_query *q, uint64_t min)
 
 	if (min == 0)
 		return 0;
-	if (has_variables(q)) {
+	if (prepared_has_variables(q)) {
 		fprintf(stderr, "Error: the instances of this template depend "
 		    "on the name that is looked up, so they cannot be counted. "
 		    "To change it anyway, add -min=0.\n");
 		return 1;
 	}
-	if (count_healthy(c, &q->service, &n) == -1)
+	if (prepared_count(c, &q->service, &n) == -1)
 		return 1;
 	if ((verdict = healthy_at_least(&n, min)) == HEALTHY_YES)
 		return 0;
@@ -382,7 +330,7 @@ set_query(struct ctl *c, const char *name, const struct change *to,
 	}
 	moved = change_selection(&q->service, to);
 	changed = change_failover(&q->service.failover, to) || moved;
-	if (changed && str_equal(q->token, TOKEN_HIDDEN)) {
+	if (changed && str_equal(q->token, QUERY_HIDDEN_TOKEN)) {
 		fprintf(stderr, "Error: the query \"%s\" has a token, which "
 		    "this change would remove because you cannot read it. Use "
 		    "a token with acl:write.\n", name);

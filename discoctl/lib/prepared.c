@@ -93,6 +93,58 @@ prepared_checks(const struct query_service *q, const struct json *row)
 	return list;
 }
 
+static bool
+is_healthy(struct ctl *c, const struct query_service *s, const struct json *row)
+{
+	enum healthy_rule	 rule = s->only_passing ? HEALTHY_ONLY_PASSING :
+				    HEALTHY_WITH_WARNINGS;
+	struct json		*checks = prepared_checks(s, row);
+	bool			 healthy = true;
+
+	for (const struct json *j = checks->child; j != NULL; j = j->next)
+		healthy &= healthy_accepts(c, &rule, healthy_check_state(j));
+	free(checks);
+	return healthy;
+}
+
+int
+prepared_count(struct ctl *c, const struct query_service *s,
+    struct healthy_count *n)
+{
+	struct answer	 list;
+	char		*path = prepared_path(s), *mismatch;
+	int		 rc;
+
+	healthy_add_target(c, &path);
+	rc = request(c, "GET", path, NULL, "counting the instances", &list);
+	free(path);
+	if (rc == -1)
+		return -1;
+	*n = (struct healthy_count){ .doubts = healthy_doubts(c, &list,
+	    s->service) };
+	for (const struct json *j = list.json == NULL ? NULL : list.json->child;
+	    j != NULL; j = j->next) {
+		if ((mismatch = prepared_mismatch(s, j)) == NULL) {
+			n->total++;
+			n->healthy += is_healthy(c, s, j);
+		}
+		free(mismatch);
+	}
+	answer_free(&list);
+	return 0;
+}
+
+bool
+prepared_has_variables(const struct prepared_query *q)
+{
+	bool	has = strstr(str_or(q->service.service, ""), "${") != NULL;
+
+	for (size_t i = 0; i < q->service.tags.n; i++)
+		has |= strstr(str_or(q->service.tags.item[i], ""),
+		    "${") != NULL;
+	return has && !str_empty(q->template.type);
+}
+
 char *
 prepared_selection(const struct query_service *q)
 {

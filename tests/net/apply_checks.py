@@ -4,13 +4,16 @@ It runs beside an agent with ACLs, whose management token is in ADMIN.  It reads
 and prepares the state through the HTTP API.  SEED and ROUNDS set the random part.
 """
 import base64
+import http.server
 import json
 import os
 import random
 import re
 import shutil
+import signal
 import subprocess
 import sys
+import threading
 import time
 import urllib.error
 import urllib.parse
@@ -161,6 +164,31 @@ def check_keys() -> None:
     api("DELETE", "kv/many/?recurse")
 
 
+def check_files() -> None:
+    stored = {b"true\n": b"true", b"true\r\n": b"true", b"true": b"true", b"true\n\n": b"true\n",
+              b"true\r\n\r\n": b"true\r\n", b"\n": b"", b"a\tb \xc3\xa9\n": b"a\tb \xc3\xa9"}
+    stored |= {text: text for text in (b"", b"a\nb\n", b"\na\n", b"a\0\n", b"\xff\n", b"a\rb\n")}
+    write({f"keys/lines/{i}": text for i, text in enumerate(stored)})
+    settles("lines of text are written")
+    told(values("lines/") == {f"lines/{i}": value for i, value in enumerate(stored.values())},
+         "only a single line of text loses its line end", values("lines/"))
+    backups = ["pool~", "#pool#", "pool.orig", "pool.rej", "pool.bak", ".env"]
+    others = ["policy/a.hcl", "a.hcl", "shared/a", "README.md", ".git/config", "keys/.gitkeep"]
+    write({"keys/left/" + name: "1" for name in ["pool", "db.bak", *backups]} |
+          {name: "1" for name in others})
+    (SITE / "keys/left/link").symlink_to("../../shared/a")
+    output = applies("leftover files are no error", 0, "3 changes made", "-yes")
+    told(set(re.findall("skipped site/(.*?):", output)) ==
+         {"policy", "a.hcl"} | {"keys/left/" + name for name in backups}, "each is named", output)
+    told(set(rows("left/")) == {"left/pool", "left/db.bak", "left/link"}, "and none is a key")
+    write({"keys/.gitkeep": "", "policy/a.hcl": READ})
+    refuses("a folder with only such files is an error", "nothing to apply")
+    write({"keys/.gitkeep": ""})
+    applies("but not an empty one", 0, "0 changes")
+    for prefix in "lines", "left":
+        api("DELETE", f"kv/{prefix}/?recurse")
+
+
 def check_objects() -> None:
     files: Files = {
         "policies/web.hcl": READ, "policies/README.md": "x",
@@ -187,9 +215,26 @@ def check_objects() -> None:
             ("roles/x.hcl", 'Policies = ["none"]', "the policy none does not exist"),
             ("roles/x.hcl", "Polices = []", 'invalid config key "Polices"'),
             ("queries/x.hcl", 'Token = "t"\nService { Service = "x" }', "must not have a Token"),
+            ("roles/x.hcl", 'Name = "a"\nPolicies = ["web"]\nName = "b"\nPolicies = ["db"]',
+             'Name "a" in line 1 and "b" in line 3'),
+            ("queries/x.json", '[{"Service": {"Service": "x"}}]', "has a list"),
+            ("queries/x.json", '// x\n{"Service": {"Service": "x"}}', "cannot have comments"),
+            ("queries/x.json", '{\n"Service": "x"}', "line 2: Service is a string, but must be an"),
+            ("queries/x.hcl", 'Service { Service = "x", Failover { NearestN = "two" } }',
+             "NearestN is a string, but must be a number"),
+            ("entries/x.hcl", 'Name = "x"', "needs a Kind"),
+            ("entries/x.hcl", 'Kind = "service-resolver"\nName = "x"\nConnectTimeout = "5"',
+             "line 3: ConnectTimeout is no duration"),
+            ("queries/x.hcl", 'Template { Type = "name_prefix_match", Regexp = "(" }\n'
+                              'Service { Service = "x" }', "Bad Regexp"),
+            ("queries/x.hcl", 'Template { Type = "name_prefix_match" }\n'
+                              'Service { Service = "${nme.full}" }', "unknown variable"),
+            ("queries/x.hcl", 'Service { Service = "x", NodeMeta { "a b" = "c" } }', "metadata"),
+            ("policies/" + "x" * 129 + ".hcl", READ, "at most 128"),
+            ("policies/x.json", '{"Name": "builtin/x", "Rules": ""}', "are reserved"),
             ("entries/x.hcl", 'Kind = "service-splitter"\nName = "x"', "no splits")):
         write(files | {"keys/first/key": "x", name: text})
-        refuses(f"{name} stops all writes: {error}", error)
+        refuses(f"{name[:20]} stops all writes: {error}", error)
     write(files)
     settles("objects are written once, in an order that the servers accept")
     write({name: b"\xff\xfe" + str(text).replace("\n", "\r\n").encode("utf-16-le")
@@ -237,6 +282,86 @@ def check_objects() -> None:
              "an entry with a deny stays")
     write({"entries/b.hcl": files["entries/b.hcl"]})
     refuses("the servers' objection is reported", "does not permit advanced routing")
+
+
+def check_switch() -> None:
+    def instance(tag: str, status: str) -> None:
+        api("PUT", "catalog/register", {
+            "Node": tag, "Address": "127.0.0.1", "Service": {"Service": "shop", "Tags": [tag]},
+            "Check": {"Name": "c", "ServiceID": "shop", "Status": status}})
+
+    def select(tag: str, service: Any = None, **more: Any) -> None:
+        query = {"Service": {"Service": "shop", "Tags": [tag]} | (service or {})} | more
+        write({"keys/switch/to": tag, "queries/live.json": json.dumps(query)})
+
+    def is_silent(what: str, *args: str, token: str = ADMIN) -> None:
+        got = ctl("apply", "-yes", *args, "site", token=token)
+        told(got[0] == 0 and "Warning" not in got[1], what, got)
+
+    rules = 'key_prefix "switch/" { policy = "write" }\nquery "live" { policy = "write" }\n'
+    blind = new_token("blind", rules)
+    counts = new_token("counts", rules + 'service "shop" { policy = "read" }\n'
+                                         'node_prefix "" { policy = "read" }')
+    instance("blue", "critical")
+    instance("green", "passing")
+    select("none")
+    is_silent("a new query needs no instances")
+    select("blue")
+    is_silent("nor does one that has none")
+    select("green")
+    is_silent("it switches to healthy instances")
+    select("green", DNS={"TTL": "5s"})
+    is_silent("a token need not count for another change", token=blind)
+    select("blue")
+    refuses("a switch to no healthy instance stops all writes", "from 1 healthy instance (shop")
+    applies("and fails the plan", 1, "add -min=0")
+    if DISCO:
+        refuses("also for a narrow token", "add -min=0", token=counts)
+    applies("a token that cannot count is warned", 2, "may not read all", token=blind)
+    select("blue", {"Failover": {"Datacenters": ["dc2"]}})
+    applies("so is the user of a failover", 2, "other datacenters")
+    select("${name.suffix}", Template={"Type": "name_prefix_match"})
+    applies("and of a template", 2, "a template's instances")
+    select("blue")
+    is_silent("-min=0 switches anyway", "-min=0")
+    told([query["Service"]["Tags"] for query in api("GET", "query") if query["Name"] == "live"] ==
+         [["blue"]], "and the query has changed")
+
+
+class Leaderless(http.server.BaseHTTPRequestHandler):
+    """An agent that has nothing stored, and loses its leader before the first write."""
+    seen: list[str] = []
+
+    def respond(self, status: int, body: bytes) -> None:
+        self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        self.seen.append(f"{self.command} {self.path}")
+        self.send_response(status)
+        self.send_header("X-Disco-ACLs", "none")
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_GET(self) -> None:
+        self.respond(404, b"")
+
+    def do_PUT(self) -> None:
+        self.respond(500, b"No cluster leader")
+
+    def log_message(self, *args: Any) -> None:
+        pass
+
+
+def check_requests() -> None:
+    with http.server.HTTPServer(("127.0.0.1", 0), Leaderless) as agent:
+        threading.Thread(target=agent.serve_forever, daemon=True).start()
+        address = f"-http-addr=127.0.0.1:{agent.server_port}"
+        write({f"keys/{i}/{name}": "" for i in range(70) for name in "ab"})
+        applies("70 folders are compared", 2, "140 changes", address)
+        told({path.split("?")[0] for path in Leaderless.seen} ==
+             {f"GET /v1/kv/{i}/" for i in range(70)}, "without other keys", Leaderless.seen[:3])
+        write({f"entries/{i}.hcl": f'Kind = "service-defaults"\nName = "s{i}"' for i in range(9)})
+        applies("an outage is reported", 1, "No cluster leader", "-yes", address)
+        told(Leaderless.seen.count("PUT /v1/config") == 1, "after the first entry")
+        agent.shutdown()
 
 
 def check_tokens() -> None:
@@ -326,13 +451,38 @@ def check_import() -> None:
     api("DELETE", "kv/in/?recurse")
 
 
+def check_interruption() -> None:
+    """The output overfills a pipe, so that the import cannot end before the signal."""
+    put("cut/0", b"old")
+    (WORK / "cut.json").write_text(json.dumps(
+        [{"key": "cut/0"}] + [{"key": f"cut/{i:0200}"} for i in range(3000)]))
+    for number, history in (signal.SIGTERM, DISCO), (signal.SIGINT, False):
+        if history:
+            ctl("kv", "retention", "set", "cut/")
+        with subprocess.Popen([PROGRAM, "kv", "import", "-token=" + ADMIN, "@cut.json"], cwd=WORK,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as run:
+            assert run.stdout and run.stdout.read(1)
+            run.send_signal(number)
+            error = run.communicate()[1]
+        told(run.returncode == -number and f"Stopped after {len(rows('cut/'))} of 3001" in error,
+             f"an import reports how far it came before {number.name}", error)
+        if history:
+            undo = re.search('"discoctl (kv rollback .*)"', error)
+            got = ctl(*undo[1].split(), "-yes") if undo else error
+            told(values("cut/").get("cut/0") == b"old", "the command that it names undoes it", got)
+            ctl("kv", "retention", "delete", "cut/")
+        else:
+            told("from a backup" in error, "without history, it names the backup", error)
+        api("DELETE", "kv/cut/?recurse")
+
+
 def check_random(seed: int, rounds: int) -> None:
     rng = random.Random(seed)
     folders = ["", "a/", "a/b/", "a/bc/", "ab/", "A/", "é %?#/", "a/.h/"]
 
     def some_keys() -> dict[str, bytes]:
         return {rng.choice(folders) + rng.choice(["x", "X", "y z", "y+", ".x"]):
-                rng.choice([b"", b"1", b"1\n", rng.randbytes(9)])
+                rng.choice([b"", b"1", b"1\n", b"\0" + rng.randbytes(9)])
                 for _ in range(rng.randrange(1, 14))}
 
     def some_objects() -> Files:
@@ -349,7 +499,8 @@ def check_random(seed: int, rounds: int) -> None:
             put(key, value, f"flags={rng.choice([0, 0, 5, LOCK_FLAGS])}")
         files = some_keys()
         write({"keys/" + key: value for key, value in files.items()} | some_objects())
-        wanted = {key: value for key, value in files.items() if "/." not in "/" + key}
+        wanted = {key: b"1" if value == b"1\n" else value for key, value in files.items()
+                  if "/." not in "/" + key}
         paths = [f for f in folders[1:] if any(k.startswith(f) for k in wanted)
                  and rng.random() < 0.4]
         kinds = [folder for folder in nouns if rng.random() < 0.3]
@@ -381,9 +532,13 @@ def check_size() -> None:
 
 
 check_keys()
+check_files()
 check_objects()
+check_switch()
+check_requests()
 check_tokens()
 check_conflict()
 check_import()
+check_interruption()
 check_random(int(os.environ.get("SEED", "1")), int(os.environ.get("ROUNDS", "25")))
 check_size()
