@@ -112,6 +112,7 @@ catalogd_rights_configure(struct catalogd *c)
 	/* The servers may take what they refused. */
 	if (tokens_configure(c->tokens, &c->cat.acl) && c->sync != NULL)
 		sync_full(c->sync, ev_now(c->ev));
+	agent_files_save_tokens(c->files, c->tokens);
 	rights_configure(c->rights, &c->conf, &c->cat.acl);
 	catalogd_rights_changed(c);
 }

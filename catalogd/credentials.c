@@ -74,7 +74,9 @@ check_own(struct catalogd *c, enum own_token which, uint64_t age_ms)
 		return;
 	(void)snprintf(text, sizeof(text), "acl.tokens.%s", name);
 	condition_set(CONDITION_START_WOULD_DIFFER, text, "The token was set "
-	    "through the API, and acl.enable_token_persistence is off.");
+	    "through the API, and %s.", c->cat.acl.persist_unset ?
+	    "the one in the configuration will replace it" :
+	    "acl.enable_token_persistence is off");
 }
 
 static void

@@ -1,6 +1,10 @@
 /*
  * The agent's own tokens.  See tokens.h.  The file is Consul's, so that either
  * agent goes on with what the other was given; only the API's are in it.
+ *
+ * Without acl.enable_token_persistence, the file is marked as a fallback, and
+ * its tokens yield to the configuration.  A file without the mark counts only
+ * while that key is true, because earlier versions left it behind otherwise.
  */
 #include <bsd/string.h>
 #include <errno.h>
@@ -25,7 +29,8 @@
 	F(T, STR, , files, "config_file_service_registration", S_OMIT,	\
 	    NULL)							\
 	F(T, STR, , dns, "dns", S_OMIT, NULL)			\
-	F(T, STR, , external, "external_checks", S_OMIT, NULL)
+	F(T, STR, , external, "external_checks", S_OMIT, NULL)	\
+	F(T, BOOL, , fallback, "disco_fallback", S_OMIT, NULL)
 SCHEMA_DECLARE(kept_tokens, KEPT_TOKENS)
 SCHEMA_DEFINE(kept_tokens, KEPT_TOKENS)
 
@@ -47,10 +52,13 @@ static const struct {
 
 struct tokens {
 	char	*path;			/* NULL: nothing is kept */
-	bool	 persist;
+	bool	 persist;		/* The API's tokens are stored. */
+	bool	 fallback;		/* They yield to the configuration. */
+	bool	 replaced;		/* see tokens_file_is_outdated() */
 	struct {
 		char	*secret;
 		bool	 by_api;
+		bool	 in_conf;	/* The configuration has one. */
 	} token[OWN_TOKENS];
 };
 
@@ -116,6 +124,11 @@ read_kept(const struct tokens *t, struct kept_tokens *k)
 	    NULL) == -1)
 		log_warnx("cannot parse %s: %s; ignoring the tokens set "
 		    "through the API", t->path, err);
+	else if (t->fallback && !k->fallback) {
+		log_info("ignoring %s: its tokens need "
+		    "acl.enable_token_persistence", t->path);
+		schema_clear(&kept_tokens_schema, k);
+	}
 	json_free(j);
 	explicit_bzero(text, len);
 	free(text);
@@ -125,7 +138,7 @@ char *
 tokens_file_with(const struct tokens *t, enum own_token which,
     const char *secret)
 {
-	struct kept_tokens	 k = { 0 };
+	struct kept_tokens	 k = { .fallback = t->fallback };
 	struct jw		*w;
 	char			*text;
 	size_t			 i, len;
@@ -144,6 +157,12 @@ tokens_file_with(const struct tokens *t, enum own_token which,
 	return text;
 }
 
+bool
+tokens_file_is_outdated(const struct tokens *t)
+{
+	return t->replaced;
+}
+
 /* ---- the tokens ---- */
 
 bool
@@ -154,13 +173,22 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 	bool			 others = false;
 	size_t			 i;
 
-	t->persist = c->persist;
+	t->persist = c->persist || c->persist_unset;
+	t->fallback = c->persist_unset;
+	t->replaced = false;
 	read_kept(t, &k);
 	for (i = 0; i < OWN_TOKENS; i++) {
+		conf = configured(c, i);
+		t->token[i].in_conf = *conf != '\0';
 		if (t->token[i].by_api)
 			continue;
 		kept = str_or(*kept_member(&k, i), "");
-		conf = configured(c, i);
+		if (k.fallback && *kept != '\0' && *conf != '\0') {
+			log_info("acl.tokens.%s replaces the token that was set "
+			    "through the API", own[i].name);
+			t->replaced = true;
+			kept = "";
+		}
 		t->token[i].by_api = *kept != '\0';
 		if (*kept != '\0' && *conf != '\0')
 			log_warnx("acl.tokens.%s is overridden by a token set "
@@ -202,7 +230,8 @@ tokens_get(const struct tokens *t, enum own_token which)
 bool
 tokens_is_volatile(const struct tokens *t, enum own_token which)
 {
-	return t->token[which].by_api && !t->persist && t->path != NULL;
+	return t->token[which].by_api && t->path != NULL &&
+	    (!t->persist || (t->fallback && t->token[which].in_conf));
 }
 
 void

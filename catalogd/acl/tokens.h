@@ -1,6 +1,6 @@
 /*
  * The tokens that this agent has of its own: from its files, or set by the API
- * and then kept in acl-tokens.json, if the configuration wants that.
+ * and then kept in acl-tokens.json, unless the configuration forbids that.
  */
 #ifndef CATALOGD_ACL_TOKENS_H
 #define CATALOGD_ACL_TOKENS_H
@@ -30,7 +30,7 @@ struct tokens;
 struct tokens *tokens_new(const char *dir);
 void tokens_free(struct tokens *);
 /*
- * Takes the tokens that the API has not set from TOKENS_FILE, or else from the
+ * Takes the tokens that the API has not set from TOKENS_FILE and from the
  * configuration.  Returns true if the agent's or the default token has changed.
  */
 bool tokens_configure(struct tokens *, const struct conf_acl *);
@@ -51,6 +51,11 @@ void tokens_set(struct tokens *, enum own_token, const char *secret);
  */
 char *tokens_file_with(const struct tokens *, enum own_token,
     const char *secret);
+/*
+ * Returns true if the last tokens_configure() has replaced a stored token.  The
+ * caller then writes the file again, so that this token never returns.
+ */
+bool tokens_file_is_outdated(const struct tokens *);
 /* "default", "agent", "agent_master" and "acl_token" ...; -1: no such name. */
 int tokens_find(const char *name);
 /* Returns the name that the token has below acl.tokens. */

@@ -144,11 +144,12 @@ static void
 share_tokens(const struct provision *p, int data, int mine)
 {
 	struct stat	st;
+	bool		found;
 
+	found = fstatat(data, TOKENS, &st, AT_SYMLINK_NOFOLLOW) == 0;
 	take_file(p, data, mine, TOKENS);
-	/* No link leads nowhere where nobody keeps tokens. */
-	if (p->cfg->catalog.acl.persist ||
-	    fstatat(mine, TOKENS, &st, AT_SYMLINK_NOFOLLOW) == 0)
+	/* Consul reads the file only with this key. */
+	if (p->cfg->catalog.acl.persist || found)
 		make_link(p, data, TOKENS);
 }
 

@@ -38,6 +38,18 @@ start(bool persist, const char *agent)
 	return t;
 }
 
+/* Starts without the key acl.enable_token_persistence. */
+static struct tokens *
+start_unset(const char *agent)
+{
+	struct conf_acl	 c = { .persist_unset = true };
+	struct tokens	*t = tokens_new(dir);
+
+	c.agent = (char *)(uintptr_t)agent;
+	tokens_configure(t, &c);
+	return t;
+}
+
 /* Stores the file and then sets the token, as the API does. */
 static void
 set(struct tokens *t, enum own_token which, const char *secret)
@@ -134,6 +146,60 @@ START_TEST(nothing_is_kept_unless_it_is_asked_for)
 }
 END_TEST
 
+START_TEST(without_the_key_a_stored_token_yields_to_the_configuration)
+{
+	struct tokens	*t = start_unset(NULL);
+	char		*text;
+
+	set(t, TOKEN_AGENT, "api");
+	set(t, TOKEN_DNS, "dns");
+	ck_assert(!tokens_is_volatile(t, TOKEN_AGENT));
+	tokens_free(t);
+	t = start_unset(NULL);
+	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "api");
+	ck_assert(!tokens_file_is_outdated(t));
+	tokens_free(t);
+
+	t = start_unset("of a file");
+	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "of a file");
+	ck_assert_str_eq(tokens_get(t, TOKEN_DNS), "dns");
+	ck_assert(tokens_file_is_outdated(t));
+	text = tokens_file_with(t, OWN_TOKENS, NULL);
+	ck_assert_str_eq(text, "{\"dns\":\"dns\",\"disco_fallback\":true}");
+	free(text);
+	set(t, TOKEN_AGENT, "api");
+	ck_assert(tokens_is_volatile(t, TOKEN_AGENT));
+	tokens_free(t);
+}
+END_TEST
+
+/* "discoctl secure" sets the key, and gives the agent a new token. */
+START_TEST(the_key_does_not_promote_a_token_that_was_stored_without_it)
+{
+	struct tokens	*t = start_unset(NULL);
+
+	set(t, TOKEN_AGENT, "api");
+	set(t, TOKEN_DNS, "dns");
+	tokens_free(t);
+	t = start(true, "of a file");
+	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "of a file");
+	ck_assert_str_eq(tokens_get(t, TOKEN_DNS), "dns");
+	tokens_free(t);
+}
+END_TEST
+
+START_TEST(a_token_that_ended_with_the_key_does_not_return)
+{
+	struct tokens	*t = start(true, NULL);
+
+	set(t, TOKEN_DEFAULT, "old");
+	tokens_free(t);
+	t = start_unset(NULL);
+	ck_assert_str_eq(tokens_get(t, TOKEN_DEFAULT), "");
+	tokens_free(t);
+}
+END_TEST
+
 START_TEST(a_damaged_file_leaves_what_is_configured)
 {
 	static const char *const texts[] = { "", "{", "[]", "{\"agent\":5}",
@@ -178,6 +244,11 @@ main(void)
 	tcase_add_test(tc, the_agents_is_the_default_ones_where_there_is_none);
 	tcase_add_test(tc, what_the_api_sets_is_kept_as_consul_keeps_it);
 	tcase_add_test(tc, nothing_is_kept_unless_it_is_asked_for);
+	tcase_add_test(tc,
+	    without_the_key_a_stored_token_yields_to_the_configuration);
+	tcase_add_test(tc,
+	    the_key_does_not_promote_a_token_that_was_stored_without_it);
+	tcase_add_test(tc, a_token_that_ended_with_the_key_does_not_return);
 	tcase_add_test(tc, a_damaged_file_leaves_what_is_configured);
 	tcase_add_test(tc, each_has_the_names_of_the_api);
 	return unit_case_run("catalogd_tokens", tc);
