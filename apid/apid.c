@@ -149,7 +149,8 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 	if (m->type == IMSG_LOG_LINE)
 		monitor_line(a, m->body, m->len);
 	if (m->type == IMSG_SERVER_ACLS) {
-		a->server_acls = true;
+		a->server_acls |= (m->id & SERVER_ACLS_ENABLED) != 0;
+		a->servers_deny = (m->id & SERVER_ACLS_DENY_MESH) != 0;
 		same_forget(a);
 	}
 	if (m->type == IMSG_METRICS)

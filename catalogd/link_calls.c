@@ -57,6 +57,7 @@ struct link_call {
 	bool			 inside;	/* It is in agent_api_call(). */
 	bool			 answered;
 	bool			 orphan;	/* see adopt() */
+	bool			 restricted;	/* see restrict_change() */
 };
 
 struct link_calls {
@@ -66,6 +67,7 @@ struct link_calls {
 	size_t			 orphans;
 	uint64_t		 old_ms;	/* see link_calls_max_age() */
 	bool			 holds;		/* see link_calls_hold() */
+	bool			 denies;	/* see link_calls_deny_changes() */
 	bool			 frozen;	/* see link_calls_frozen() */
 	bool			 silent;	/* see link_calls_silent() */
 };
@@ -283,6 +285,7 @@ on_link_answer(enum call_status status, const char *error,
 	struct shared		*shared = NULL;
 	uint32_t		 id = c->id;
 	uint64_t		 known = c->known;
+	char			*explained = NULL;
 
 	if (status == CALL_OK && c->max_stale_ns > 0 &&
 	    query_last_contact_ns(body, len) > c->max_stale_ns) {
@@ -295,6 +298,10 @@ on_link_answer(enum call_status status, const char *error,
 		return;
 	if (c->acl != NULL && status == CALL_DENIED)
 		log_refusal(c, error);
+	if (c->restricted && status == CALL_DENIED &&
+	    err_is_permission_denied(error))
+		xasprintf(&explained, "%s (this client follows its servers' "
+		    "default policy, which is deny)", error);
 	/* During agent_api_call(), start_here() frees the call. */
 	c->answered = true;
 	if (!c->inside)
@@ -307,7 +314,9 @@ on_link_answer(enum call_status status, const char *error,
 		call_answer_relayed(ipc, id, route_shared(route, body), body,
 		    len);
 	else
-		call_answer_status(ipc, id, status, error, body, len);
+		call_answer_status(ipc, id, status,
+		    explained != NULL ? explained : error, body, len);
+	free(explained);
 }
 
 /*
@@ -455,6 +464,32 @@ judge(struct link_call *c, const struct method *m,
 	return false;
 }
 
+/* Heartbeats are not among these, so that they need no token. */
+static bool
+changes_registrations(const struct method *m)
+{
+	return m->id == METHOD_agent_register_service ||
+	    m->id == METHOD_agent_deregister_service ||
+	    m->id == METHOD_agent_register_check ||
+	    m->id == METHOD_agent_deregister_check ||
+	    m->id == METHOD_agent_maintenance;
+}
+
+/* Replaces the caller's ACL if the servers' default policy covers the call. */
+static void
+restrict_change(struct link_call *c, const struct method *m,
+    const struct acl **acl)
+{
+	const struct acl	*own = *acl;
+
+	if (!c->all->denies || !changes_registrations(m) ||
+	    rights_is_down_policy(c->all->env.rights, own))
+		return;
+	*acl = acl_new_without_default_writes(own);
+	c->restricted = *acl != own;
+	acl_drop(own);
+}
+
 /* Starts a call that the agent half serves. */
 static void
 start_here(struct link_call *c, const struct method *m,
@@ -477,6 +512,7 @@ start_here(struct link_call *c, const struct method *m,
 		caller.acl = acl_new_manager("");
 	else if (!judge(c, m, head, body, len, &caller.acl))
 		return;
+	restrict_change(c, m, &caller.acl);
 	c->inside = true;
 	c->method = m;
 	c->acl = all->env.rights == NULL ? NULL : caller.acl;
@@ -690,6 +726,12 @@ void
 link_calls_hold(struct link_calls *all, bool holds)
 {
 	all->holds = holds;
+}
+
+void
+link_calls_deny_changes(struct link_calls *all, bool denies)
+{
+	all->denies = denies;
 }
 
 void

@@ -29,6 +29,8 @@ void link_calls_free(struct link_calls *);
  * this set, calls from other hosts wait for them instead of being denied.
  */
 void link_calls_hold(struct link_calls *, bool);
+/* While this is set, only a rule allows a registration or a maintenance. */
+void link_calls_deny_changes(struct link_calls *, bool);
 /* Sets the maximum age of a cached response. */
 void link_calls_max_age(struct link_calls *, uint64_t ms);
 /*

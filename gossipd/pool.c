@@ -266,6 +266,8 @@ put_tags(const struct pool *p, struct wbuf *meta)
 		strmap_put(&tags, TAG_RELAY, "1");
 	if (!p->wan && p->g->agent.server)
 		put_cluster_tags(p->g, &tags);
+	if (!p->wan && p->g->agent.server && !str_empty(p->g->agent.denies))
+		strmap_put(&tags, TAG_DENY, p->g->agent.denies);
 	for (size_t i = 0; i < copied->n; i++)
 		strmap_put(&tags, copied->item[i].key, copied->item[i].val);
 	wb_init(meta, 0);

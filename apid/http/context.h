@@ -46,6 +46,7 @@ struct apid {
 	struct nets		 may_write;	/* clients; empty: all may */
 
 	bool			 server_acls;	/* see IMSG_SERVER_ACLS */
+	bool			 servers_deny;	/* the same, for the mesh */
 	struct strs		 own_names;	/* of this host, for csrf.h */
 	const struct route	*routes;	/* see route.h */
 	size_t			 nroutes;

@@ -90,12 +90,14 @@ match_reason(const struct intention *match)
 }
 
 static const char *
-default_reason(const struct conf_acl *acl, const char *version)
+default_reason(const struct apid *a, const struct conf_acl *acl)
 {
+	if (a->servers_deny)
+		return "Default policy of the servers";
 	if (!str_empty(acl->intention_policy))
 		return "Default intention policy";
 	if (acl->enabled ||
-	    consul_version_has(version, CONSUL_AUTHORIZE_REASON))
+	    consul_version_has(a->agent.version, CONSUL_AUTHORIZE_REASON))
 		return "Default behavior configured by ACLs";
 	return "ACLs disabled, access is allowed by default";
 }
@@ -110,13 +112,12 @@ reply_decision(struct request *r, const struct intention *match)
 	};
 	struct jw		*jw = json_of(r);
 	char			*reason = match != NULL ? match_reason(match) :
-				    xstrdup(default_reason(&acl,
-				    r->apid->agent.version));
+				    xstrdup(default_reason(r->apid, &acl));
 
 	jw_obj(jw);
 	jw_key(jw, "Authorized");
 	jw_bool(jw, match != NULL ? intention_allows(match) :
-	    intention_default_allows(&acl));
+	    !r->apid->servers_deny && intention_default_allows(&acl));
 	jw_key(jw, "Reason");
 	jw_str(jw, reason);
 	jw_end_obj(jw);

@@ -565,6 +565,12 @@ rights_fingerprint(const struct rights *r, const struct acl_token *t)
 	return rights_fingerprint_of(t, &src);
 }
 
+bool
+rights_is_down_policy(const struct rights *r, const struct acl *acl)
+{
+	return acl == r->down;
+}
+
 const struct acl *
 rights_manager(const struct rights *r)
 {

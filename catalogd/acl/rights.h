@@ -123,6 +123,8 @@ uint64_t rights_version(const struct rights *, const struct acl_token *);
  * architectures, so an agent can compute it from the results of a lookup.
  */
 uint64_t rights_fingerprint(const struct rights *, const struct acl_token *);
+/* Returns true if acl.down_policy has supplied this in place of a token's. */
+bool rights_is_down_policy(const struct rights *, const struct acl *);
 /* The right to do everything, lent: of root on this node (CALL_ADMIN). */
 const struct acl *rights_manager(const struct rights *);
 

@@ -15,6 +15,7 @@ struct sidecar_env {
 	struct sidecar_reports	*reports;
 	const struct conf_agent	*conf;
 	const struct conf_acl	*acl;
+	bool			 servers_deny;	/* It overrides acl's default. */
 
 	/* As route_call() and route_cancel(). */
 	void	*(*call)(const char *method, struct schema *, const void *body,

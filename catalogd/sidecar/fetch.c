@@ -69,7 +69,7 @@ take_intentions(struct fetch *f, struct rbuf *body)
 	if (intention_match_decode(body->p, body->n, &list) == -1)
 		return false;
 	feed_intentions(f->feed, &list,
-	    intention_default_allows(f->env->acl));
+	    !f->env->servers_deny && intention_default_allows(f->env->acl));
 	schema_clear(&indexed_intentions_schema, &list);
 	return true;
 }

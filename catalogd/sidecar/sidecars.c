@@ -584,6 +584,15 @@ sidecars_refresh(struct sidecars *all)
 }
 
 void
+sidecars_set_servers_deny(struct sidecars *all, bool deny)
+{
+	if (all == NULL)
+		return;
+	all->env.servers_deny = deny;
+	followers_refresh(all->followers);
+}
+
+void
 sidecars_send_all(struct sidecars *all)
 {
 	struct entry *e;

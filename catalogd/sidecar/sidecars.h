@@ -19,6 +19,8 @@ void sidecars_free(struct sidecars *);
 void sidecars_review(struct sidecars *);
 /* Call this when the agent's tokens or its configuration have changed. */
 void sidecars_refresh(struct sidecars *);
+/* While this is set, a caller that no intention matches is denied. */
+void sidecars_set_servers_deny(struct sidecars *, bool);
 /* Sends everything to a proxyd that has just started. */
 void sidecars_send_all(struct sidecars *);
 /* checkd knows the claims up to this value of ports_changes(). */

@@ -86,8 +86,12 @@ grants(struct acl_grant g, enum acl_access access)
 static bool
 decide(struct view w, enum acl_access access, struct verdict v)
 {
-	return v.entry != NULL ? grants(v.grant, access) :
-	    w.acl->otherwise == ACL_DEFAULT_ALLOW && w.resource != ACL_ACL;
+	if (v.entry != NULL)
+		return grants(v.grant, access);
+	if (w.acl->otherwise == ACL_DEFAULT_DENY || w.resource == ACL_ACL)
+		return false;
+	return w.acl->otherwise == ACL_DEFAULT_ALLOW || access != MAY_WRITE ||
+	    w.resource == ACL_AGENT;
 }
 
 static const struct acl_index *
@@ -471,6 +475,19 @@ acl_new_manager(const char *accessor)
 	struct acl	*a = acl_new(accessor, NULL, 0, ACL_DEFAULT_ALLOW);
 
 	a->manager = true;
+	return a;
+}
+
+struct acl *
+acl_new_without_default_writes(const struct acl *from)
+{
+	struct acl	*a;
+
+	if (from->manager || from->otherwise != ACL_DEFAULT_ALLOW)
+		return acl_hold(from);
+	a = acl_new(from->accessor, from->part, from->nparts, ACL_DEFAULT_READ);
+	a->uses_mesh_rule = from->uses_mesh_rule;
+	a->expires_ns = from->expires_ns;
 	return a;
 }
 

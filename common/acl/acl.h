@@ -88,7 +88,8 @@ char *acl_rules_translate(const char *old, char **why);
 /* What holds where no rule says anything. */
 enum acl_default {
 	ACL_DEFAULT_DENY,
-	ACL_DEFAULT_ALLOW	/* but ACL_ACL */
+	ACL_DEFAULT_ALLOW,	/* but ACL_ACL */
+	ACL_DEFAULT_READ	/* the same for reads; writes only to ACL_AGENT */
 };
 
 struct acl;
@@ -104,6 +105,8 @@ struct acl *acl_new(const char *accessor, const struct acl_part *, size_t n,
     enum acl_default);
 /* For everything, ACLs included: the management policy; or ACLs are off. */
 struct acl *acl_new_manager(const char *accessor);
+/* Returns a token with the same rules, and ACL_DEFAULT_READ in place of allow. */
+struct acl *acl_new_without_default_writes(const struct acl *);
 /* Denies everything, for a token that no server could resolve. */
 struct acl *acl_new_unresolved(void);
 bool acl_is_unresolved(const struct acl *);

@@ -29,6 +29,10 @@
 #define TAG_SHARED_CHECKS	"shared_checks"
 /* An agent has this tag if it sets gossip_through_servers. */
 #define TAG_RELAY		"disco_relay"
+/* A server lists in this tag what it denies by default, separated by commas. */
+#define TAG_DENY		"disco_deny"
+#define TAG_DENY_REQUESTS	"acl"
+#define TAG_DENY_MESH		"mesh"
 
 #define NOMAD_PREFIX		"_nomad-"	/* of the IDs that Nomad registers */
 

@@ -75,6 +75,9 @@ put_defaults(struct values *v, const struct auto_config_settings *s,
 
 	for (i = 0; i < NELEM(texts); i++) {
 		text = *(char *const *)(const void *)(at + texts[i].off);
+		/* The servers may have begun to deny since they sent this. */
+		if (texts[i].key == KEY_ACL_DEFAULT && str_equal(text, "allow"))
+			continue;
 		if (!v_set(v, texts[i].key) && !str_empty(text))
 			values_text(v, texts[i].key, text, where, p);
 	}

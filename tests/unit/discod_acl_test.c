@@ -116,7 +116,24 @@ START_TEST(a_former_replication_token_switches_replication_on)
 }
 END_TEST
 
+START_TEST(only_a_key_that_says_allow_keeps_a_client_from_following)
+{
+	struct got g;
+
+	build_ok(&g, "{" BASE ", \"acl\": {\"enabled\": true}}");
+	ck_assert(!g.c.catalog.acl.explicit_allow);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"acl\": {\"default_policy\": \"deny\"}}");
+	ck_assert(!g.c.catalog.acl.explicit_allow);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"acl_default_policy\": \"allow\"}");
+	ck_assert(g.c.catalog.acl.explicit_allow);
+	got_clear(&g);
+}
+END_TEST
+
 UNIT_MAIN("discod_acl",
+    only_a_key_that_says_allow_keeps_a_client_from_following,
     a_present_name_counts_before_a_former_one,
     access_control_is_off_where_nobody_asks_for_it,
     access_control_goes_to_those_who_judge,
