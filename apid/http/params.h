@@ -26,7 +26,7 @@ void params_clear(struct params *);
 const char *params_get(const struct params *, const char *key);
 /*
  * Returns true if the key is present, unless its value is a word such as
- * "false".  Use it where a flag makes a request destroy more.
+ * "false".  Use it for every parameter that switches something on.
  */
 bool params_flag(const struct params *, const char *key);
 /* Renames the key `alias` to `key`, unless that key is present too. */

@@ -182,8 +182,7 @@ reply_moved(struct request *r, const char *path)
 bool
 reply_is_pretty(const struct request *r)
 {
-	return r->apid->http.pretty ||
-	    params_get(&r->params, "pretty") != NULL;
+	return r->apid->http.pretty || params_flag(&r->params, "pretty");
 }
 
 /* Returns the limit in bytes for JSON that is built in one piece. */

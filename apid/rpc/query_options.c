@@ -92,9 +92,9 @@ read_consistency(struct request *r, struct read_options *o)
 	const struct params	*p = &r->params;
 	const char		*s, *clash = NULL;
 
-	o->stale = params_get(p, "stale") != NULL;
-	o->consistent = params_get(p, "consistent") != NULL;
-	o->cached = params_get(p, "cached") != NULL;
+	o->stale = params_flag(p, "stale");
+	o->consistent = params_flag(p, "consistent");
+	o->cached = params_flag(p, "cached");
 	if ((s = params_get(p, "max_stale")) != NULL && *s != '\0' &&
 	    dur_parse(s, &o->max_stale_ns) == -1) {
 		reply_text(r, 400, "Invalid max_stale value \"%s\"", s);
@@ -122,9 +122,9 @@ consistency_of(const struct request *r)
 	const char	*s = params_get(&r->params, "max_stale");
 	int64_t		 ns;
 
-	if (params_get(&r->params, "consistent") != NULL)
+	if (params_flag(&r->params, "consistent"))
 		return "consistent";
-	if (params_get(&r->params, "stale") != NULL ||
+	if (params_flag(&r->params, "stale") ||
 	    (!str_empty(s) && dur_parse(s, &ns) == 0 && ns > 0))
 		return "stale";
 	return "leader";

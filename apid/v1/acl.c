@@ -376,10 +376,8 @@ ep_acl_list(struct request *r)
 static bool
 wants_expanded(const struct request *r, const struct kind *k)
 {
-	const char	*value = params_get(&r->params, "expanded");
-
-	return k->read.request == &acl_token_get_schema && value != NULL &&
-	    strcmp(value, "false") != 0;
+	return k->read.request == &acl_token_get_schema &&
+	    params_flag(&r->params, "expanded");
 }
 
 /* Takes the request. */

@@ -198,7 +198,7 @@ ask_rights(struct request *r, struct acl_authorize *q)
 	struct jw	*jw;
 
 	FILL_WRITE(q, r);
-	q->allow_stale = params_get(&r->params, "consistent") == NULL;
+	q->allow_stale = !params_flag(&r->params, "consistent");
 	if (q->asked.n == 0) {
 		jw = json_of(r);
 		jw_arr(jw);
@@ -235,7 +235,7 @@ static bool
 is_for_leader(const struct request *r)
 {
 	return r->apid->server_acls &&
-	    params_get(&r->params, "consistent") != NULL &&
+	    params_flag(&r->params, "consistent") &&
 	    str_equal(params_get(&r->params, "scope"), "servers");
 }
 
@@ -247,10 +247,10 @@ ep_acl_authorize(struct request *r)
 	if (!is_for_leader(r) && refuse_without_acls(r))
 		return;
 	/* With ?default root, too, learns what the default token may do. */
-	if (params_get(&r->params, "default") != NULL)
+	if (params_flag(&r->params, "default"))
 		r->asker.admin = false;
 	if (read_asked(r, &q) == 0) {
-		q.as_dns = params_get(&r->params, "dns") != NULL;
+		q.as_dns = params_flag(&r->params, "dns");
 		if (q.as_dns && !asks_only_for_lookups(&q))
 			reply_text(r, 400, "Bad request: ?dns applies only to "
 			    "reading nodes, services and queries");

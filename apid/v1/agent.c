@@ -128,7 +128,7 @@ show_conditions(struct request *r, const struct acl_authorized *a, void *own)
 		condition_report_hide_output(own);
 	if (a != NULL)
 		condition_report_hide(own, is_allowed(a, 0), is_allowed(a, 1));
-	if (params_get(&r->params, "cluster") != NULL)
+	if (params_flag(&r->params, "cluster"))
 		survey_servers(r, own, reply_conditions);
 	else
 		reply_conditions(r, own);
@@ -203,7 +203,7 @@ change_phase(struct request *r, const uint8_t *body, size_t len)
 	(void)number_given(r, "order", &q.order);
 	q.datacenter = xstrdup(r->apid->agent.datacenter);
 	q.node = xstrdup(r->apid->agent.node_name);
-	q.rekey = params_get(&r->params, "keep-keys") == NULL;
+	q.rekey = !params_flag(&r->params, "keep-keys");
 	q.token = xstrdup(token_of(r));
 	q.cause.by = xstrdup(r->asker.user);
 	ask_catalogd(r, "Disco.SetPhase", &phase_set_schema, &q, done_empty);
@@ -305,7 +305,7 @@ ep_agent_service(struct request *r)
 		return;
 	str_set(&q.id, r->tail);
 	str_set(&q.hash, params_get(&r->params, "hash"));
-	q.exposed = params_get(&r->params, "exposed") != NULL;
+	q.exposed = params_flag(&r->params, "exposed");
 	str_set(&q.default_metrics, params_get(&r->params, "default-metrics"));
 	q.wait = o.wait_ns > 0 ? o.wait_ns : AGENT_WAIT_NS;
 	if (most > 0 && q.wait > most)
@@ -388,7 +388,7 @@ ep_agent_register_service(struct request *r)
 {
 	struct agent_register	 q = { 0 };
 	struct json		*tree;
-	const char		*replace, *bad;
+	const char		*bad;
 
 	if ((tree = definition_tree(r)) == NULL)
 		return;
@@ -400,9 +400,8 @@ ep_agent_register_service(struct request *r)
 	if (tree_json(r, tree, &service_def_schema, SJ_STRICT | SJ_FOLD |
 	    SJ_DURNUM, &q.service) == -1)
 		return;
-	replace = params_get(&r->params, "replace-existing-checks");
-	q.replace_existing_checks = replace != NULL &&
-	    strcmp(replace, "false") != 0;
+	q.replace_existing_checks = params_flag(&r->params,
+	    "replace-existing-checks");
 	use_registration_token(r, q.service.token);
 	ask_catalogd(r, "Agent.RegisterService", &agent_register_schema, &q,
 	    done_empty);
@@ -412,10 +411,8 @@ ep_agent_register_service(struct request *r)
 void
 ep_agent_deregister_service(struct request *r)
 {
-	const char	*release = params_get(&r->params, "release-ports");
-	struct agent_id	 q = {
-		.release_ports = release != NULL &&
-		    strcmp(release, "false") != 0
+	struct agent_id	q = {
+		.release_ports = params_flag(&r->params, "release-ports")
 	};
 
 	if (*r->tail == '\0') {
@@ -508,7 +505,7 @@ maintenance_params(struct request *r, struct agent_maintenance *q)
 {
 	const char	*enable = params_get(&r->params, "enable");
 	const char	*lasts = params_get(&r->params, "for");
-	const bool	 restart = params_get(&r->params, "restart") != NULL;
+	const bool	 restart = params_flag(&r->params, "restart");
 
 	if (enable == NULL) {
 		reply_text(r, 400, "Missing value for enable");

@@ -166,7 +166,7 @@ ep_agent_monitor(struct request *r)
 	}
 	m = xcalloc(1, sizeof(*m));
 	m->level = from;
-	m->json = params_get(&r->params, "logjson") != NULL;
+	m->json = params_flag(&r->params, "logjson");
 	LIST_INSERT_HEAD(&a->monitors->list, m, entry);
 	r->state = m;
 	r->state_free = monitor_free;

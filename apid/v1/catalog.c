@@ -234,7 +234,7 @@ ask_service(struct request *r, const char *method, answered_fn *fn)
 	q.tag_filter = q.service_tags.n > 0;
 	q.connect = strstr(r->route->path, "/connect/") != NULL;
 	q.ingress = strstr(r->route->path, "/ingress/") != NULL;
-	if (params_get(&r->params, "or-stale") != NULL)
+	if (params_flag(&r->params, "or-stale"))
 		q.stale_if_error = INT64_MAX;	/* serve_stale bounds it */
 	/* Consul has no cache for checks. */
 	o.cached = o.cached && fn != checks_list;

@@ -85,7 +85,7 @@ void
 ep_disco_sidecars(struct request *r)
 {
 	const struct sidecars_request q = {
-		.all = params_get(&r->params, "all") != NULL
+		.all = params_flag(&r->params, "all")
 	};
 
 	ask_catalogd(r, "Agent.Sidecars", &sidecars_request_schema, &q,

@@ -76,7 +76,7 @@ ep_discovery_chain(struct request *r)
 	FILL_OPTIONS(&q, &o);
 	str_set(&q.name, r->tail);
 	str_set(&q.compile_dc, params_get(&r->params, "compile-dc"));
-	q.catch_all = params_get(&r->params, "catch-all") != NULL;
+	q.catch_all = params_flag(&r->params, "catch-all");
 	if (r->method == M_GET)
 		str_set(&q.protocol,
 		    params_get(&r->params, "override-protocol"));

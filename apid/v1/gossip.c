@@ -28,10 +28,12 @@
 
 /* ---- members ---- */
 
+/* As in Consul, this flag needs a value. */
 static bool
 asks_wan(const struct request *r)
 {
-	return !str_empty(params_get(&r->params, "wan"));
+	return !str_empty(params_get(&r->params, "wan")) &&
+	    params_flag(&r->params, "wan");
 }
 
 static void	members_list(struct request *, const uint8_t *, size_t);
@@ -180,7 +182,7 @@ ep_agent_force_leave(struct request *r)
 
 	str_set(&q.node, r->tail);
 	q.prune = params_flag(&r->params, "prune");
-	q.wan = params_get(&r->params, "wan") != NULL;
+	q.wan = params_flag(&r->params, "wan");
 	ask_gossipd(r, "Gossip.ForceLeave", &gossip_force_leave_schema, &q,
 	    done_empty);
 	schema_clear(&gossip_force_leave_schema, &q);

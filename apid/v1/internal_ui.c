@@ -161,7 +161,7 @@ nodes_summed(struct request *r, const uint8_t *body, size_t len)
 void
 ep_ui_nodes(struct request *r)
 {
-	if (params_get(&r->params, "summary") != NULL)
+	if (params_flag(&r->params, "summary"))
 		ask_summary(r, "Internal.NodeDump", nodes_summed);
 	else
 		ask_dc(r, "Internal.NodeDump", nodes_list);

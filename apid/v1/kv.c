@@ -266,15 +266,17 @@ entries(struct request *r, const uint8_t *body, size_t len)
 	struct indexed_dir_entries	 a;
 	struct jw			*jw;
 	size_t				 i;
+	const bool			 recurse = params_flag(&r->params,
+					    "recurse");
 
-	if ((has(r, "recurse") &&
+	if ((recurse &&
 	    replied_long(r, &indexed_dir_entries_schema, body, len)) ||
 	    decoded(r, &indexed_dir_entries_schema, body, len, &a) == -1)
 		return;
 	meta_headers(r, body, len, false);
 	if (a.entries.n == 0) {
 		reply_no_key(r);
-	} else if (has(r, "raw") && !has(r, "recurse")) {
+	} else if (params_flag(&r->params, "raw") && !recurse) {
 		raw_value(r, &a.entries.item[0]);
 	} else {
 		jw = json_of(r);
@@ -293,15 +295,16 @@ get(struct request *r)
 {
 	struct read_options	o;
 	struct key_request	q = { 0 };
+	const bool		recurse = params_flag(&r->params, "recurse");
 
 	if (read_options(r, &o) == -1)
 		return;
-	if (has(r, "keys")) {
+	if (params_flag(&r->params, "keys")) {
 		get_keys(r, &o);
-	} else if (has(r, "recurse") || !refuse_keyless(r)) {
+	} else if (recurse || !refuse_keyless(r)) {
 		FILL_OPTIONS(&q, &o);
 		str_set(&q.key, r->tail);
-		ask_catalogd(r, has(r, "recurse") ? "KVS.List" : "KVS.Get",
+		ask_catalogd(r, recurse ? "KVS.List" : "KVS.Get",
 		    &key_request_schema, &q, entries);
 		schema_clear(&key_request_schema, &q);
 	}

@@ -216,7 +216,7 @@ begin(struct request *r, bool operator)
 	jw_obj(p->jw);
 	jw_key(p->jw, "Usage");
 	jw_obj(p->jw);
-	if (params_get(&r->params, "global") != NULL)
+	if (params_flag(&r->params, "global"))
 		ask_catalogd(r, "Catalog.ListDatacenters", &dc_request_schema,
 		    &q, got_datacenters);
 	else

@@ -232,7 +232,7 @@ put_request(struct snapshot *x)
 	q.datacenter = (char *)(uintptr_t)str_or(dc,
 	    str_or(r->apid->agent.datacenter, ""));
 	q.token = (char *)(uintptr_t)str_or(token_of(r), "");
-	q.allow_stale = params_get(&r->params, "stale") != NULL;
+	q.allow_stale = params_flag(&r->params, "stale");
 	q.op = x->save ? SNAPSHOT_SAVE : SNAPSHOT_RESTORE;
 	wb_init(&w, 0);
 	schema_encode(&snapshot_request_schema, &q, &w);

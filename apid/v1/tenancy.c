@@ -102,7 +102,7 @@ refuse_scope(struct request *r, const struct scope *s)
 static bool
 refuse_merge(struct request *r)
 {
-	if (params_get(&r->params, "merge-central-config") == NULL ||
+	if (!params_flag(&r->params, "merge-central-config") ||
 	    !route_in(r, catalog) ||
 	    !consul_version_has(r->apid->agent.version, CONSUL_MERGE_PARAMETER))
 		return false;

@@ -123,8 +123,8 @@ def paths():
 # ---- parameters ----
 
 COMMON = (
-    "", "dc=dc1", "dc=", "dc=unknown", "dc=DC1", "dc=dc1&dc=unknown", "stale", "stale=false", "consistent",
-    "stale&consistent", "cached", "cached&consistent", "cached&stale", "pretty", "pretty=false",
+    "", "dc=dc1", "dc=", "dc=unknown", "dc=DC1", "dc=dc1&dc=unknown", "stale", "stale=true", "consistent",
+    "stale&consistent", "cached", "cached&consistent", "cached&stale", "pretty", "pretty=true",
     "leader", "index=0", "index=1&wait=1ms", "index=abc", "index=-1", "index=1.5", "index=+1",
     "index=0x1", "index=18446744073709551615&wait=1ms", "index=18446744073709551616&wait=1ms",
     "index=%201&wait=1ms", "index=", "index=abc&wait=1x", "index=1&index=abc&wait=1ms",
@@ -567,8 +567,8 @@ KV_PUT = ("", "flags=1", "flags=0", "flags=x", "flags=-1", "flags=18446744073709
           "acquire={$s1}&release={$s1}", "cas=0&acquire={$s1}", "acquire={$gone}", "dc=unknown", "recurse", "ns=x",
           "keys", "raw", "acquire=00000000-0000-0000-0000-000000000000", "release={$s2}&flags=9", "token=x")
 KV_GET = ("", "raw", "keys", "recurse", "keys&separator=/", "keys&separator=", "separator=/", "keys&separator=d", "recurse&keys",
-          "recurse=false", "keys=0", "raw&recurse", "raw&keys", "pretty", "recurse&separator=/", "keys&separator=%2F",
-          "stale", "consistent", "recurse&pretty", "keys&separator=%C3%A4", "index=1&wait=1ms", "dc=unknown", "raw=0&pretty")
+          "recurse=true", "keys=1", "raw&recurse", "raw&keys", "pretty", "recurse&separator=/", "keys&separator=%2F",
+          "stale", "consistent", "recurse&pretty", "keys&separator=%C3%A4", "index=1&wait=1ms", "dc=unknown", "raw=1&pretty")
 KV_DELETE = ("", "recurse", "cas=0", "cas=1", "cas=x", "cas=", "recurse&cas=1", "dc=unknown", "recurse=false", "cas=-1")
 
 
