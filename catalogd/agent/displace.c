@@ -24,8 +24,7 @@ displace_is_needed(const struct local_check *c, const struct new_check *n)
 		return false;
 	if (strcmp(c->chk.check_id, n->chk.check_id) != 0)
 		return true;
-	return c->source == AGENT_REMOTE ?
-	    !check_def_same_target(&c->def, &n->def) :
+	return c->source != AGENT_REMOTE &&
 	    !check_def_same_test(&c->def, &n->def);
 }
 

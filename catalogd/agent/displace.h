@@ -14,7 +14,7 @@
 /*
  * Returns true if the check must continue when the new one takes its ID.  A
  * check of the node moves to a service that has the same test.  If the API has
- * registered it, the same target is enough, and a file always overrides it.
+ * registered it, any check with its ID replaces it, as in Consul.
  */
 bool displace_is_needed(const struct local_check *, const struct new_check *);
 /* Call this before a request adds the check.  It obeys `staging`. */

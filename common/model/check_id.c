@@ -101,17 +101,6 @@ check_def_same_test(const struct check_def *x, const struct check_def *y)
 	return schema_equal(&check_def_schema, &a, &b);
 }
 
-bool
-check_def_same_target(const struct check_def *x, const struct check_def *y)
-{
-	const enum check_kind	kind = check_def_kind(x);
-
-	return kind == check_def_kind(y) && strs_equal(&x->args, &y->args) &&
-	    str_equal(check_def_target(x, kind), check_def_target(y, kind)) &&
-	    str_equal(x->alias_node, y->alias_node) &&
-	    str_equal(x->alias_service, y->alias_service);
-}
-
 struct use {
 	char			*id;
 	struct check_def	*def;

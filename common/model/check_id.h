@@ -24,8 +24,6 @@ char *check_id_first(const struct health_check *);
 
 /* Returns true if the definitions differ only in names, owners and the like. */
 bool check_def_same_test(const struct check_def *, const struct check_def *);
-/* Returns true if they test the same thing, perhaps with other settings. */
-bool check_def_same_target(const struct check_def *, const struct check_def *);
 /* Writes out the default IDs of its checks, so that adding one changes none. */
 void service_def_name_checks(struct service_def *);
 /*
