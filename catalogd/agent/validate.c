@@ -40,7 +40,9 @@ on_fault(const struct def_fault *f, void *arg)
 		    "this agent from remote calls; another host needs ACLs "
 		    "that deny by default, a client certificate that HTTPS "
 		    "verifies, or its network in "
-		    "http_config.allow_write_http_from");
+		    "http_config.allow_write_http_from; that list must also "
+		    "have 127.0.0.0/8, ::1/128 and every other network that "
+		    "writes to this agent, because it blocks all others");
 	else
 		(void)def_fault_error(v->err, f);
 }
