@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
 #include "common/response/translate_addr.h"
@@ -40,16 +41,36 @@ tagged_of(const struct service_address_map *m, const char *key)
 	return NULL;
 }
 
-/* By the WAN's tag, if that is there, else by the LAN's. */
+/*
+ * Returns true if the tag "wan" makes an address of the LAN useless.  Only a
+ * second IP address of the other family, with the same port, leaves it valid.
+ */
+static bool
+replaces(const struct service_address *wan, const char *lan, int64_t port)
+{
+	if (wan == NULL || str_empty(wan->address))
+		return false;
+	return (wan->port != 0 && wan->port != port) ||
+	    !addr_is_ip(wan->address) ||
+	    (strchr(wan->address, ':') == NULL) == (strchr(lan, ':') == NULL);
+}
+
+/*
+ * Returns the address of one family, or NULL.  An agent fills the WAN's tag with
+ * the service's own address, so that one counts as the LAN's.
+ */
 static const char *
-family(const struct service_address_map *m, const char *wan_key,
-    const char *lan_key)
+family(const char *address, int64_t port, const struct service_address_map *m,
+    const char *wan_key, const char *lan_key)
 {
 	const struct service_address	*s = tagged_of(m, wan_key);
 
-	if (s == NULL)
-		s = tagged_of(m, lan_key);
-	return s == NULL ? NULL : str_or(s->address, "");
+	if (s != NULL && !str_equal(s->address, address))
+		return str_or(s->address, "");
+	if (s == NULL && (s = tagged_of(m, lan_key)) == NULL)
+		return NULL;
+	return replaces(tagged_of(m, "wan"), str_or(s->address, ""), port) ?
+	    NULL : str_or(s->address, "");
 }
 
 static void
@@ -60,8 +81,8 @@ reach_service(struct reach *a, const char *address, int64_t port,
 
 	a->any = str_or(s != NULL ? s->address : address, "");
 	a->port = s != NULL && s->port != 0 ? s->port : port;
-	a->v4 = family(tagged, "wan_ipv4", "lan_ipv4");
-	a->v6 = family(tagged, "wan_ipv6", "lan_ipv6");
+	a->v4 = family(address, port, tagged, "wan_ipv4", "lan_ipv4");
+	a->v6 = family(address, port, tagged, "wan_ipv6", "lan_ipv6");
 }
 
 /* Any will do: Consul takes IPv6 first. */
@@ -112,40 +133,39 @@ reach_swap_node(struct node *n)
 		str_set(&n->address, wan);
 }
 
+/* Sets the address of a tag, or for NULL removes the tag. */
 static void
-swap_family(struct service_address_map *m, const char *lan_key,
-    const char *wan_key)
+set_tag(struct service_address_map *m, const char *key, const char *address)
 {
-	const struct service_address	*wan = tagged_of(m, wan_key);
-	char				*text;
-	size_t				 i;
+	size_t	i = 0;
 
-	if (wan == NULL)
-		return;
-	text = xstrdup(str_or(wan->address, ""));
-	for (i = 0; i < m->n; i++)
-		if (strcmp(m->item[i].key, lan_key) == 0)
-			break;
-	if (i == m->n) {
-		(void)VEC_ADD(m);
-		m->item[i].key = xstrdup(lan_key);
+	while (i < m->n && strcmp(m->item[i].key, key) != 0)
+		i++;
+	if (address != NULL) {
+		if (i == m->n) {
+			(void)VEC_ADD(m);
+			m->item[i].key = xstrdup(key);
+		}
+		str_set(&m->item[i].val.address, address);
+	} else if (i < m->n) {
+		free(m->item[i].key);
+		schema_clear(&service_address_schema, &m->item[i].val);
+		m->item[i] = m->item[--m->n];
 	}
-	free(m->item[i].val.address);
-	m->item[i].val.address = text;
 }
 
 void
 reach_swap_service(struct node_service *s)
 {
 	const struct service_address	*wan;
+	struct reach			 a;
 
-	wan = tagged_of(&s->tagged_addresses, "wan");
-	if (wan != NULL) {
+	reach_service(&a, s->address, s->port, &s->tagged_addresses);
+	set_tag(&s->tagged_addresses, "lan_ipv4", a.v4);
+	set_tag(&s->tagged_addresses, "lan_ipv6", a.v6);
+	if ((wan = tagged_of(&s->tagged_addresses, "wan")) != NULL) {
 		str_set(&s->address, wan->address);
-		if (wan->port != 0)
-			s->port = wan->port;
+		s->port = a.port;
 		service_ports_set_default(&s->ports, wan->port);
 	}
-	swap_family(&s->tagged_addresses, "lan_ipv4", "wan_ipv4");
-	swap_family(&s->tagged_addresses, "lan_ipv6", "wan_ipv6");
 }

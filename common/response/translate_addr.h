@@ -1,7 +1,8 @@
 /*
  * Under which address a node or a service of another datacenter is reached with
  * translate_wan_addrs, as Consul chooses it: the WAN's tagged addresses go before
- * the LAN's.  Pure.
+ * the LAN's.  Unlike in Consul, a service's tag "wan" also goes before the
+ * defaults of "wan_ipv4" and "wan_ipv6".  Pure.
  */
 #ifndef COMMON_RESPONSE_TRANSLATE_ADDR_H
 #define COMMON_RESPONSE_TRANSLATE_ADDR_H

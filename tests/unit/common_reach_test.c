@@ -67,6 +67,43 @@ START_TEST(a_service_has_the_port_of_the_wan_unless_that_is_0)
 }
 END_TEST
 
+static const struct {
+	const char	*wan;
+	int64_t		 port;
+	const char	*wan_ipv4, *shown, *dns_ipv4;
+} services[] = {
+	{ "198.51.100.7", 8080, "10.0.0.7", "198.51.100.7", NULL },
+	{ "198.51.100.7", 0, "10.0.0.7", "198.51.100.7", NULL },
+	{ "lb.example", 80, "10.0.0.7", "lb.example", NULL },
+	{ "2001:db8::7", 8080, "10.0.0.7", "2001:db8::7", NULL },
+	{ "2001:db8::7", 80, "10.0.0.7", "10.0.0.7", "10.0.0.7" },
+	{ "198.51.100.7", 8080, "198.51.100.8", "198.51.100.8", "198.51.100.8" }
+};
+
+START_TEST(the_wan_replaces_the_tags_that_an_agent_adds)
+{
+	struct node_service	 s = { .address = xstrdup("10.0.0.7"), .port = 80 };
+	char			*shown = xstrdup(s.address);
+	const char		*dns_ipv4 = NULL;
+	int64_t			 port = s.port;
+
+	tag(&s.tagged_addresses, "lan_ipv4", s.address, s.port);
+	tag(&s.tagged_addresses, "wan", services[_i].wan, services[_i].port);
+	tag(&s.tagged_addresses, "wan_ipv4", services[_i].wan_ipv4, s.port);
+	reach_show_service(&shown, &port, &s.tagged_addresses);
+	ck_assert_str_eq(shown, services[_i].shown);
+	reach_swap_service(&s);
+	ck_assert_str_eq(s.address, services[_i].wan);
+	ck_assert_int_eq(s.port, port);
+	for (size_t i = 0; i < s.tagged_addresses.n; i++)
+		if (strcmp(s.tagged_addresses.item[i].key, "lan_ipv4") == 0)
+			dns_ipv4 = s.tagged_addresses.item[i].val.address;
+	ck_assert_pstr_eq(dns_ipv4, services[_i].dns_ipv4);
+	free(shown);
+	schema_clear(&node_service_schema, &s);
+}
+END_TEST
+
 START_TEST(for_dns_the_wan_takes_the_place_of_the_lan_by_family)
 {
 	struct node		 n = { .address = xstrdup("10.5.0.3") };
@@ -106,6 +143,8 @@ main(void)
 {
 	TCase	*tc = unit_case("common_reach");
 
+	tcase_add_loop_test(tc, the_wan_replaces_the_tags_that_an_agent_adds, 0,
+	    NELEM(services));
 	tcase_add_loop_test(tc,
 	    a_node_is_shown_with_the_address_that_consul_shows, 0,
 	    (int)NELEM(nodes));
