@@ -15,6 +15,7 @@
 
 #define PEM_MAX		(1u << 20)	/* a file */
 #define PEM_ALL_MAX	(8u << 20)	/* all of a directory */
+#define HEAD_BYTES	4096		/* show whether a large file is text */
 #define DEPTH_MAX	8		/* links may lead in a circle */
 
 char *
@@ -36,6 +37,24 @@ visible(const struct dirent *e)
 	return e->d_name[0] != '.';
 }
 
+/* Returns true if a file that pem_read() has just refused is not text. */
+static bool
+is_binary(const char *path)
+{
+	const int	 error = errno;
+	char		 head[HEAD_BYTES];
+	bool		 binary = error == EILSEQ;
+	FILE		*f;
+
+	if (error == EFBIG && (f = fopen(path, "re")) != NULL) {
+		binary = memchr(head, '\0', fread(head, 1, sizeof(head), f)) !=
+		    NULL;
+		(void)fclose(f);
+	}
+	errno = error;
+	return binary;
+}
+
 static int add_dir(struct wbuf *, const char *dir, unsigned depth, char *why,
     size_t whylen);
 
@@ -49,8 +68,9 @@ add_entry(struct wbuf *all, const char *path, unsigned depth, char *why,
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
 		return depth == DEPTH_MAX ? 0 :
 		    add_dir(all, path, depth + 1, why, whylen);
+	/* A binary file is as harmless as a text without a certificate. */
 	if ((text = pem_read(path, why, whylen)) == NULL)
-		return -1;
+		return is_binary(path) ? 0 : -1;
 	wb_printf(all, "%s\n", text);
 	free(text);
 	return 0;
@@ -93,7 +113,8 @@ pem_read_dir(const char *dir, char *why, size_t whylen)
 			    "%s: the certificate files are too large", dir);
 		else if (all.len == 0)
 			(void)snprintf(why, whylen,
-			    "%s: the directory contains no files", dir);
+			    "%s: the directory contains no files in PEM "
+			    "format", dir);
 		else
 			return wb_detach_str(&all);
 	}

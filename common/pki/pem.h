@@ -13,8 +13,8 @@
 char *pem_read(const char *path, char *why, size_t whylen);
 /*
  * That of all files of a directory and of those below it, whatever their names;
- * hidden ones are passed over.  The caller frees both.  An empty directory
- * counts as missing.
+ * hidden and binary ones are skipped.  The caller frees both.  A directory
+ * without other files counts as missing.
  */
 char *pem_read_dir(const char *dir, char *why, size_t whylen);
 
