@@ -48,6 +48,8 @@
 #define FOLLOW_AGED_NS (2 * NS_PER_S)
 #define FETCH_MS 30000
 #define WAIT_DEFAULT_MS (300u * 1000)
+#define DOUBT_MS 30000		/* see end_outage() */
+#define DOUBT_WAIT_NS NS_PER_S
 
 /* The member of QUERY_OPTIONS with that wire name, in the request q. */
 #define OPTION(type, schema, q, name)					\
@@ -76,7 +78,9 @@ struct cached {
 	struct wbuf		 key, body;
 	bool			 have;		/* a body */
 	bool			 once;		/* cannot be followed */
+	bool			 degraded;	/* The agent has made the body. */
 	uint64_t		 index;		/* of the body */
+	uint64_t		 doubted_index, doubt_end_ms;
 	uint64_t		 true_ms;	/* last known as true; 0: now,
 						   for it is followed */
 	uint64_t		 used_ms, asked_ms, retry_ms;
@@ -397,18 +401,21 @@ take(struct cached *c, const uint8_t *body, size_t len)
 	struct rbuf		rb;
 	enum query_verdict	verdict = QUERY_USE;
 	uint64_t		now = ev_now(c->cache->apid->ev);
+	bool			corrected;
 
 	rb_init(&rb, body, len);
 	(void)schema_decode(&query_meta_schema, &rb, &meta);	/* or zero */
 	/* Without an index the servers could not be asked for news. */
 	c->once = c->once || meta.index == 0;
-	if (strcmp(str_or(meta.consistency_level, ""), CONSISTENCY_AGENTS) == 0)
+	corrected = str_equal(meta.consistency_level, CONSISTENCY_AGENTS);
+	if (corrected)
 		query_loop_adopt(&c->loop, meta.index);
 	else if (!c->once)
 		verdict = QUERY_LOOP_ACCEPT(&c->loop, &meta);
 	if (verdict >= QUERY_USE) {
 		keep(c, body, len);
 		c->index = meta.index;
+		c->degraded = corrected && !meta.known_leader;
 		c->true_ms = c->once ? now : 0;
 		/* Without a server catalogd has the last answer. */
 		if (!c->once && !meta.known_leader && meta.last_contact > 0)
@@ -416,6 +423,18 @@ take(struct cached *c, const uint8_t *body, size_t len)
 	}
 	schema_clear(&query_meta_schema, &meta);
 	return verdict;
+}
+
+/*
+ * A response in degraded mode can have a server's index with older rows.  A
+ * caller with that index gets the new rows now, or soon if it is between two
+ * requests.
+ */
+static void
+end_outage(struct cached *c, uint64_t now)
+{
+	c->doubted_index = c->index;
+	c->doubt_end_ms = now + DOUBT_MS;
 }
 
 static void
@@ -429,6 +448,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	uint64_t		 now = ev_now(cache->apid->ev);
 	uint64_t		 before = c->loop.index;
 	uint64_t		 old_acl = c->loop.acl_version;
+	const uint64_t		 degraded_index = c->degraded ? c->index : 0;
 	bool			 other_rows;
 
 	c->call = NULL;
@@ -444,6 +464,10 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	other_rows = verdict == QUERY_RESTART ||
 	    (old_acl != 0 && c->loop.acl_version != 0 &&
 	    c->loop.acl_version != old_acl);
+	if (!c->degraded && degraded_index != 0 && c->index == degraded_index) {
+		end_outage(c, now);
+		other_rows = true;
+	}
 	for (w = TAILQ_FIRST(&c->waiters); w != NULL; w = next) {
 		next = TAILQ_NEXT(w, entry);
 		if (w->index == 0 || c->index != w->index || c->once ||
@@ -576,6 +600,9 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
 		serve(r, fn, c, true);
 		return;
 	}
+	if (index == c->doubted_index && c->used_ms < c->doubt_end_ms &&
+	    (wait <= 0 || wait > DOUBT_WAIT_NS))
+		wait = DOUBT_WAIT_NS;
 	waiter_new(r, c, fn, c->have && !c->once ? index : 0, wait);
 	if (c->call == NULL)
 		fetch(c);

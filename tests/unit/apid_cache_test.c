@@ -275,7 +275,46 @@ START_TEST(other_permissions_are_news_at_the_same_index)
 }
 END_TEST
 
+static void
+answer_degraded(uint64_t index)
+{
+	const struct query_meta	meta = {
+		.index = index, .consistency_level = (char[]){ CONSISTENCY_AGENTS }
+	};
+	struct wbuf		w;
+
+	wb_init(&w, 0);
+	schema_encode(&query_meta_schema, &meta, &w);
+	end_call(CALL_OK, w.p, w.len);
+	wb_free(&w);
+}
+
+START_TEST(end_of_an_outage_is_news_at_the_same_index)
+{
+	struct request	r;
+
+	setup();
+	ask(&r, "web");
+	answer_degraded(7);
+	ck_said(&r, CONSISTENCY_AGENTS, "MISS", "none");
+	ask_past(&r, "web", 7, 60000);
+	answer(7, "new");
+	ck_said(&r, "new", "MISS", "none");
+	/* This caller was between two requests. */
+	ask_past(&r, "web", 7, 60000);
+	pass(1000);
+	ck_said(&r, "new", "MISS", "none");
+	pass(30000);
+	ask_past(&r, "web", 7, 60000);
+	pass(59000);
+	ck_assert(!r.answered);
+	done(&r);
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("apid_cache", first_waits_and_the_next_is_served_at_once,
+    end_of_an_outage_is_news_at_the_same_index,
     other_permissions_are_news_at_the_same_index,
     age_grows_while_no_server_answers, blocking_reads_wait_for_another_index,
     blocking_reads_outlive_a_failure, client_that_leaves_is_not_answered,
