@@ -418,15 +418,23 @@ acl_token_list_read(struct server *srv, const void *arg,
 
 /* The primary datacenter's list is not to have its own local tokens. */
 static bool
-enter_token_list(struct server *srv, void *arg, bool here, struct reply *r)
+list_only_global(struct acl_token_list *req)
 {
-	struct acl_token_list *req = arg;
-
-	if (!enter_tokens(srv, arg, here, r))
-		return false;
 	req->local = false;
 	req->global = true;
 	return true;
+}
+
+static bool
+enter_token_list(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	return enter_tokens(srv, arg, here, r) && list_only_global(arg);
+}
+
+static bool
+list_at_primary(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	return acl_enter_primary(srv, arg, here, r) && list_only_global(arg);
 }
 
 /* ---- writing ---- */
@@ -556,9 +564,12 @@ acl_token_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 
 WRITE_METHOD(acl_bootstrap_tokens, .enter = acl_enter)
 WRITE_METHOD(acl_token_set, .enter = enter_token_set)
-WRITE_METHOD(acl_token_clone, .enter = enter_token_clone)
-WRITE_METHOD(acl_token_delete, .enter = enter_token_delete)
+WRITE_METHOD(acl_token_clone, .enter = enter_token_clone,
+    .returned = acl_enter_primary)
+WRITE_METHOD(acl_token_delete, .enter = enter_token_delete,
+    .returned = acl_enter_primary)
 READ_METHOD(acl_token_read, .enter = enter_token_read,
-    .judge = token_read_judge)
-TABLE_METHOD(acl_token_list, tokens, .enter = enter_token_list)
+    .returned = acl_enter_primary, .judge = token_read_judge)
+TABLE_METHOD(acl_token_list, tokens, .enter = enter_token_list,
+    .returned = list_at_primary)
 TABLE_METHOD(acl_token_batch_read, tokens, .enter = enter_tokens)

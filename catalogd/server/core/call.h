@@ -105,6 +105,7 @@ struct server_call {
 	/* Forwarding. */
 	void			*forward;	/* the handle from env.call() */
 	uint64_t		 forward_to;	/* the leader's Raft ID */
+	bool			 returned;	/* see server_method */
 	char			*payer;		/* see msg_call; or NULL */
 	/* Runs when the timer fires in CALL_FORWARDED. */
 	void			(*give_up)(struct server_call *);

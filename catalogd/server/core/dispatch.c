@@ -142,7 +142,9 @@ call_enter(struct server_call *c, bool here, struct reply *r)
 {
 	bool changed = admin_token_lend(c);
 
-	if (c->how->enter != NULL)
+	if (c->returned)
+		changed |= c->how->returned(c->srv, c->req, here, r);
+	else if (c->how->enter != NULL)
 		changed |= c->how->enter(c->srv, c->req, here, r);
 	return changed;
 }

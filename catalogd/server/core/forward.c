@@ -26,6 +26,7 @@
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/members.h"
+#include "catalogd/server/core/method.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
@@ -113,6 +114,20 @@ report_datacenter(const struct server_call *c, const char *error)
 }
 
 /*
+ * No call is forwarded twice between datacenters.  Returns true if the error
+ * means that a known datacenter has left the call to the primary.
+ */
+static bool
+is_returned(const struct server_call *c, const char *error)
+{
+	const struct server *srv = c->srv;
+
+	return c->how->returned != NULL && !c->returned && c->fn != NULL &&
+	    err_is_no_dc_path(error) &&
+	    srv->env.datacenter(c->head.datacenter, srv->env.arg);
+}
+
+/*
  * rpcd has chosen the datacenter's server, and tried others if need be, so an
  * error is passed on as it is.  The exception is a primary datacenter with ACLs
  * disabled, because a client that receives that error stops enforcing ACLs.
@@ -124,6 +139,11 @@ on_datacenter(enum call_status status, const char *error, const uint8_t *body,
 	struct server_call *c = arg;
 
 	c->forward = NULL;
+	if (status == CALL_ERROR && is_returned(c, error)) {
+		c->returned = true;
+		call_move(c, CALL_QUEUED);
+		return;
+	}
 	if (status != CALL_OK) {
 		if (err_is_no_leader(error))
 			report_datacenter(c, error);

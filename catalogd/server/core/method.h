@@ -44,6 +44,12 @@ struct server_method {
 	 */
 	bool	(*enter)(struct server *, void *req, bool here,
 		    struct reply *);
+	/*
+	 * Optional.  Replaces enter() after another datacenter has returned
+	 * the call, because it could not forward it to the primary.
+	 */
+	bool	(*returned)(struct server *, void *req, bool here,
+		    struct reply *);
 	/* Required if method.def gives NAMES as the method's permission. */
 	judge_fn *judge;
 	/* Optional.  Runs after the caller's token was refused or denied. */
