@@ -4,11 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/cluster_id.h"
 #include "gossipd/dev_yield.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
+
+#define PING_NS		(2 * NS_PER_S)	/* the timeout, and the interval */
+#define PINGS_MAX	16		/* in one round */
+#define PING_SEQ	0		/* SWIM's own numbers begin at 1. */
 
 /* The names decide a tie, so that only one of two agents yields. */
 static bool
@@ -37,24 +42,59 @@ yields_to(const struct gossipd *g, const struct serf_member *m)
 	return !tag_is(meta, TAG_CLUSTER, CLUSTER_ID_NONE);
 }
 
-void
-dev_yield_review(struct gossipd *g)
+static bool
+can_yield(const struct gossipd *g)
+{
+	return g->agent.dev && g->agent.server &&
+	    str_empty(child_setup(g->child)->restore);
+}
+
+/* Returns false if there is no server to yield to. */
+static bool
+ping_servers(struct gossipd *g, uint64_t now)
 {
 	const struct serf_member	*m;
-	struct sockaddr_storage		 ss;
-	char				 addr[ADDR_TEXT_MAX];
 	uint32_t			 i = 0;
+	unsigned			 sent = 0;
 
-	if (!g->dev_review_due || !g->agent.dev || !g->agent.server ||
-	    !str_empty(child_setup(g->child)->restore))
-		return;
-	g->dev_review_due = false;
-	while ((m = serf_member_next(g->lan.serf, &i)) != NULL)
-		if (yields_to(g, m) &&
-		    gaddr_to_sockaddr(&m->id->addr, &ss) == 0) {
-			(void)addr_text(&ss, addr, sizeof(addr));
-			ipc_send(child_parent(g->child), IMSG_YIELD, 0, addr,
-			    strlen(addr), -1);
-			return;
+	while (sent < PINGS_MAX &&
+	    (m = serf_member_next(g->lan.serf, &i)) != NULL)
+		if (yields_to(g, m)) {
+			net_tcp_ping(&g->lan, m->id, PING_SEQ, now + PING_NS);
+			sent++;
 		}
+	if (sent > 0)
+		g->dev.next_ping_ns = now + PING_NS;
+	return sent > 0;
+}
+
+bool
+dev_yield_review(struct gossipd *g)
+{
+	struct dev_yield	*d = &g->dev;
+	char			 addr[ADDR_TEXT_MAX];
+	uint64_t		 now;
+
+	if (!d->due || !can_yield(g))
+		return false;
+	if (d->answered.len != 0) {
+		(void)gaddr_text(&d->answered, addr);
+		ipc_send(child_parent(g->child), IMSG_YIELD, 0, addr,
+		    strlen(addr), -1);
+		*d = (struct dev_yield){ 0 };
+	} else if ((now = gossipd_now()) >= d->next_ping_ns)
+		d->due = ping_servers(g, now);
+	return d->due;
+}
+
+void
+dev_yield_acked(struct pool *p, const struct ident *id)
+{
+	struct gossipd			*g = p->g;
+	const struct serf_member	*m;
+
+	if (!p->wan && g->dev.due && can_yield(g) &&
+	    (m = serf_member_find(p->serf, ident_name_span(id))) != NULL &&
+	    yields_to(g, m))
+		g->dev.answered = id->addr;
 }

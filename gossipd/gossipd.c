@@ -102,8 +102,9 @@ after_turn(void *arg)
 	/* discod restarts this process, so a join must end first. */
 	if (joins_running(g) == 0) {
 		clash_report(g);
-		dev_yield_review(g);
+		(void)dev_yield_review(g);
 	}
+	retry_report_start(g);
 	home_keeper_settle(g->home);
 	confirm_address(g);
 	confirm_keys(g);

@@ -36,6 +36,7 @@
 #include "gossipd/consul.h"
 #include "gossipd/join_faults.h"
 #include "gossipd/lines.h"
+#include "gossipd/dev_yield.h"
 #include "gossipd/serf/serf.h"
 #include "gossipd/serf/snapshot.h"
 
@@ -189,7 +190,8 @@ struct gossipd {
 	struct home_keeper	*home;		/* NULL on a server */
 	uint64_t		 cluster;	/* a server's ID for TAG_CLUSTER */
 	uint64_t		 started_ms;	/* since 1970, for TAG_DEV */
-	bool			 dev_review_due; /* A server has changed. */
+	struct dev_yield	 dev;
+	uint64_t		 joined_by_ns;	/* IMSG_JOINED is due; or 0 */
 	struct ev_timer		*ready_timer;
 	struct ev_timer		*flood_timer;
 	unsigned		 start_joins;	/* for which discod waits */
@@ -342,6 +344,8 @@ void join_peer_gone(struct gossipd *, enum proc);
 
 /* gossipd_retry.c */
 void retry_start(struct gossipd *);
+/* Sends IMSG_JOINED if it is due.  Call it after each turn of the loop. */
+void retry_report_start(struct gossipd *);
 void retry_stop(struct gossipd *);
 /* Has discod end the start with this message.  Only the first call counts. */
 void retry_refuse(struct gossipd *, const char *why);

@@ -372,8 +372,10 @@ got_ack(struct session *s)
 
 	rb_init(&r, s->frame.msg + 1, s->frame.len - 1);
 	body_decode(&ml_ack_body, &r, &ack);
-	if (rb_ok(&r) && ack.seq == s->seq)
+	if (rb_ok(&r) && ack.seq == s->seq) {
 		swim_tcp_acked(serf_swim(s->p->serf), s->seq);
+		dev_yield_acked(s->p, s->target);
+	}
 	session_end(s, NULL);
 }
 

@@ -110,18 +110,29 @@ refuse_founding(struct gossipd *g, bool final)
 	return g->refused;
 }
 
+/* A dev agent first learns whether it is a client, or it would lose writes. */
+void
+retry_report_start(struct gossipd *g)
+{
+	uint8_t	servers;
+
+	if (g->joined_by_ns == 0 ||
+	    (dev_yield_review(g) && gossipd_now() < g->joined_by_ns))
+		return;
+	g->joined_by_ns = 0;
+	servers = founding_other_server(g) != NULL;
+	ipc_send(child_parent(g->child), IMSG_JOINED, 0, &servers, 1, -1);
+}
+
 /* One of those has ended for which discod waits. */
 static void
 start_join_ended(struct gossipd *g)
 {
-	uint8_t	servers;
-
 	if (refuse_founding(g, g->start_joins == 1) || --g->start_joins > 0)
 		return;
 	clash_report(g);
-	dev_yield_review(g);
-	servers = founding_other_server(g) != NULL;
-	ipc_send(child_parent(g->child), IMSG_JOINED, 0, &servers, 1, -1);
+	g->joined_by_ns = gossipd_now() + READY_MS * NS_PER_MS;
+	retry_report_start(g);
 }
 
 static void

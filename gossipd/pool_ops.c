@@ -285,7 +285,7 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 	if (ev == SERF_FAILED || ev == SERF_LEFT)
 		retry_server_gone(p);
 	reunion_note_server(p, ev, m);
-	p->g->dev_review_due = true;
+	p->g->dev.due = true;
 }
 
 static void
