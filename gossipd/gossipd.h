@@ -194,6 +194,7 @@ struct gossipd {
 	uint64_t		 joined_by_ns;	/* IMSG_JOINED is due; or 0 */
 	struct ev_timer		*ready_timer;
 	struct ev_timer		*flood_timer;
+	struct ev_timer		*clients_timer;	/* They may still return. */
 	unsigned		 start_joins;	/* for which discod waits */
 	unsigned		 looks;		/* first rounds among them */
 	unsigned		 first_joins;	/* first attempts to join the

@@ -48,6 +48,7 @@
 #define VOTERS_MS	5000	/* the longest wait for IMSG_VOTERS */
 #define REJOIN_TRIES	10
 #define RETRY_MS	30000	/* unless configured */
+#define CLIENTS_SLACK_MS 15000	/* for a join that was under way */
 #define FLOOD_MS	60000
 #define MET_NS		(5 * NS_PER_S)	/* between joins of who pings */
 /*
@@ -429,6 +430,28 @@ shuffle(struct strs *s)
 }
 
 static void
+on_clients_timer(void *arg)
+{
+	first_join_ended(arg);
+}
+
+/*
+ * A server that has left, or has lost its file, has no member to try.  Its
+ * clients find it with their next retry_join, and are not missing until then.
+ */
+static void
+await_clients(struct pool *p)
+{
+	struct gossipd	*g = p->g;
+	const int64_t	 ms = g->conf.retry_interval / NS_PER_MS;
+
+	g->first_joins++;
+	g->clients_timer = ev_timer_new(g->ev, on_clients_timer, p);
+	ev_timer_set(g->clients_timer,
+	    (ms > RETRY_MS ? (uint64_t)ms : RETRY_MS) + CLIENTS_SLACK_MS);
+}
+
+static void
 rejoin_start(struct pool *p)
 {
 	snapshot_each(p->snapshot, add_known, p);
@@ -437,6 +460,9 @@ rejoin_start(struct pool *p)
 	p->rejoin.max = REJOIN_TRIES;
 	if (p->rejoin.addrs.n == 0)
 		set_settled(p);
+	if (p->rejoin.addrs.n == 0 && !p->wan && p->g->agent.server &&
+	    p->g->has_log)
+		await_clients(p);
 	retry_begin(p, &p->rejoin, p->wan ? "rejoin (WAN)" : "rejoin");
 }
 
@@ -695,6 +721,7 @@ retry_stop(struct gossipd *g)
 {
 	ev_timer_free(g->ready_timer);
 	ev_timer_free(g->flood_timer);
+	ev_timer_free(g->clients_timer);
 	reunion_stop(&g->lan);
 	reunion_stop(&g->wan);
 	retry_clear(&g->lan.rejoin);
