@@ -55,13 +55,23 @@ catalogd_is_cut_off(void *arg)
 	return !meta.known_leader;
 }
 
+/* Returns a check that a heartbeat for the ID reaches, or NULL. */
+static const struct shared_check *
+find_check(const struct store *store, const char *id)
+{
+	const struct shared_check	*check = store_shared_check(store, id);
+
+	return check != NULL ? check :
+	    store_shared_next_namesake(store, id, NULL);
+}
+
 bool
 catalogd_is_shared(const char *id, bool of_check, void *arg)
 {
 	const struct catalogd	*c = arg;
 	const struct store	*store = server_store(c->server);
 
-	return of_check ? store_shared_check(store, id) != NULL :
+	return of_check ? find_check(store, id) != NULL :
 	    store_shared_service(store, id) != NULL;
 }
 
@@ -71,7 +81,7 @@ catalogd_shared_ttl_ms(const char *id, void *arg)
 	const struct catalogd		*c = arg;
 	const struct shared_check	*check;
 
-	check = store_shared_check(server_store(c->server), id);
+	check = find_check(server_store(c->server), id);
 	if (check == NULL || check->definition.ttl <= 0)
 		return 0;
 	return (uint64_t)(check->definition.ttl / NS_PER_MS);

@@ -10,6 +10,7 @@
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/util.h"
+#include "common/model/check_id.h"
 #include "common/types/names.h"
 
 /* A snapshot's record of a check, or without CheckID of an instance. */
@@ -142,6 +143,44 @@ store_shared_check(const struct store *s, const char *id)
 	const struct check_row	*c = find_check(s, id);
 
 	return c != NULL ? c->shared : NULL;
+}
+
+static bool
+is_namesake(const struct shared_check *c, const char *prefix)
+{
+	char	*first, *own;
+	bool	 same;
+
+	if (shared_check_is_probed(c) || shared_check_is_maintenance(c) ||
+	    (first = check_id_first(c->row)) == NULL)
+		return false;
+	own = check_id_second_prefix(first);
+	same = strcasecmp(own, prefix) == 0;
+	free(own);
+	free(first);
+	return same;
+}
+
+const struct shared_check *
+store_shared_next_namesake(const struct store *s, const char *id,
+    const struct shared_check *last)
+{
+	struct shared_ids	 tree = s->shared_checks;
+	char			*prefix = check_id_second_prefix(id);
+	const struct shared_check *found = NULL;
+	struct shared_id	 key = {
+		.id = last != NULL ? last->row->check_id : prefix
+	};
+
+	for (struct shared_id *x = RB_NFIND(shared_ids, &tree, &key);
+	    found == NULL && x != NULL &&
+	    strncasecmp(x->id, prefix, strlen(prefix)) == 0;
+	    x = RB_NEXT(shared_ids, &tree, x))
+		if (x->check->shared != last &&
+		    is_namesake(x->check->shared, prefix))
+			found = x->check->shared;
+	free(prefix);
+	return found;
 }
 
 void

@@ -61,6 +61,13 @@ const struct node_service *store_shared_service(const struct store *,
 const struct shared_check *store_shared_check(const struct store *,
     const char *id);
 
+/*
+ * Returns the next TTL check that was registered with this ID, and has a second
+ * ID (common/model/check_id.h).  Begin with NULL.
+ */
+const struct shared_check *store_shared_next_namesake(const struct store *,
+    const char *id, const struct shared_check *);
+
 /* These walk in the order of the IDs. */
 typedef bool store_shared_check_fn(const struct shared_check *, void *arg);
 void store_each_shared_service(const struct store *, store_service_fn *,

@@ -13,6 +13,7 @@
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/shared_checks.h"
 #include "catalogd/store/store_shared.h"
+#include "common/model/check_id.h"
 #include "common/model/definition.h"
 #include "common/privsep/condition.h"
 #include "common/types/names.h"
@@ -140,9 +141,31 @@ report_if_probed(const struct shared_check *c, void *arg)
 	return false;
 }
 
+static bool
+report_if_namesake(const struct shared_check *c, void *store)
+{
+	const struct shared_check	*other;
+	char				*id;
+
+	if (shared_check_is_probed(c) || (id = check_id_first(c->row)) == NULL)
+		return true;
+	other = store_shared_check(store, id);
+	if (other == NULL || shared_check_is_probed(other))
+		other = store_shared_next_namesake(store, id, c);
+	if (other != NULL && !str_equal(other->row->service_id, c->row->service_id))
+		condition_set(CONDITION_TTL_CHECK_SHARED, id, "It belongs to the "
+		    "shared instances %s and %s.", other->row->service_id,
+		    c->row->service_id);
+	free(id);
+	return true;
+}
+
 void
 shared_checks_report(const struct server *srv)
 {
-	if (server_established(srv) && !shared_checks_have_server(srv))
+	if (!server_established(srv))
+		return;
+	if (!shared_checks_have_server(srv))
 		store_each_shared_check(srv->store, report_if_probed, NULL);
+	store_each_shared_check(srv->store, report_if_namesake, srv->store);
 }

@@ -10,7 +10,7 @@ struct server;
 
 /* Returns true if a live server offers to run the network checks. */
 bool shared_checks_have_server(const struct server *);
-/* Sets the polled condition for network checks that no server runs. */
+/* Sets the polled conditions for checks that no server runs or that share an ID. */
 void shared_checks_report(const struct server *);
 
 #endif
