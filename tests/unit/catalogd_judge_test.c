@@ -251,6 +251,8 @@ struct closed {
 	char		*session, *query;
 };
 
+static char *session_behavior;
+
 static void
 fill(struct closed *c)
 {
@@ -271,6 +273,7 @@ fill(struct closed *c)
 	kv.entry.key = S("k-unseen");
 	ck_error(w, "KVS.Apply", &kvs_request_schema, &kv, NULL);
 	se.session.node = S("n-unseen");
+	se.session.behavior = session_behavior;
 	c->session = ask_id(w, "Session.Apply", &session_request_schema, &se);
 	qu.query.name = S("q-unseen");
 	qu.query.service.service = S("web-unseen");
@@ -711,6 +714,22 @@ START_TEST(destroying_a_session_needs_permission_for_its_rows)
 	strict_isolation = true;
 	ck_writes(writes, NELEM(writes));
 	strict_isolation = false;
+}
+END_TEST
+
+START_TEST(deleting_keys_with_a_session_always_needs_permission)
+{
+	static const struct write writes[] = {
+		{ "locker", LOCK("lock"), NULL },
+		{ "sessions", DESTROY, HOLDS_KEY },
+		{ "sessions", TXN(END_SESSION), HOLDS_KEY },
+		{ "locker", DESTROY, NULL }
+	};
+
+	session_behavior = S("delete");
+	ck_writes(writes, NELEM(writes));
+	ck_writes(&(struct write){ "sessions", DESTROY, NULL }, 1);
+	session_behavior = NULL;
 }
 END_TEST
 
@@ -1515,6 +1534,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     checks_do_not_pass_to_the_service_of_an_agent,
     a_token_for_both_names_renames_a_service_with_its_checks,
     destroying_a_session_needs_permission_for_its_rows,
+    deleting_keys_with_a_session_always_needs_permission,
     a_lock_that_is_still_in_the_log_protects_its_session,
     a_check_that_follows_a_session_needs_session_read,
     a_rename_that_fails_removes_nothing,

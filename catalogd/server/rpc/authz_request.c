@@ -394,7 +394,8 @@ is_foreign_query(const struct prepared_query *q, const void *acl)
 
 /*
  * The end of a session releases or deletes its keys, and deletes its queries.
- * Consul does not ask for permission to write them, and strict isolation does.
+ * Consul asks for no permission to write them.  Deleting keys needs it here, and
+ * with strict isolation so does the rest.
  * Only the log names the key, because the caller may not be allowed to read it.
  */
 static bool
@@ -407,13 +408,15 @@ may_end_session(const struct server *srv, const struct acl *acl,
 
 	if (!may(acl, ACL_SESSION, MAY_WRITE, x->node, r))
 		return false;
-	if (!srv->conf.acl.strict)
+	if (!srv->conf.acl.strict && !str_equal(x->behavior, "delete"))
 		return true;
 	if ((e = store_find_held_key(st, x->id, is_foreign_key, acl)) != NULL) {
 		reply_error(r, ERR_PERMISSION_DENIED ": the session holds a "
 		    "key that the token may not write");
 		return lacks(ACL_KEY, MAY_WRITE, e->key, r);
 	}
+	if (!srv->conf.acl.strict)
+		return true;
 	q = store_find_bound_query(st, x->id, is_foreign_query, acl);
 	return q == NULL || lacks(ACL_QUERY, MAY_WRITE, q->name, r);
 }
