@@ -11,8 +11,10 @@
 #include "catalogd/server/acl/auth_method.h"
 #include "catalogd/server/core/http_client.h"
 #include "catalogd/server/acl/subject.h"
+#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
+#include "common/privsep/condition.h"
 #include "common/types/acl.h"
 #include "tests/unit/catalogd_jwt.h"
 #include "tests/unit/catalogd_world.h"
@@ -784,6 +786,55 @@ START_TEST(waits_for_no_answer_that_cannot_come)
 }
 END_TEST
 
+#define NO_AUDIENCES	"Invalid Auth Method: OIDCDiscoveryURL needs " \
+			"BoundAudiences, or the JWTs of every application of " \
+			"that provider could log in"
+#define UNBOUND		"{\"Name\":\"ab\",\"Type\":\"jwt\",\"Config\":" \
+			"{\"OIDCDiscoveryURL\":\"" PROVIDER "\"}}"
+
+static size_t
+unbound_findings(struct place *p)
+{
+	struct condition_report	report = { 0 };
+	size_t			n = 0;
+
+	auth_methods_report(p->w.srv);
+	conditions_sweep(ev_now(p->w.ev));
+	conditions_list(&report, ev_now(p->w.ev));
+	for (size_t i = 0; i < report.conditions.n; i++)
+		n += str_equal(report.conditions.item[i].kind, "auth-any-audience");
+	schema_clear(&condition_report_schema, &report);
+	return n;
+}
+
+START_TEST(a_stored_method_without_audiences_works_and_is_reported)
+{
+	struct acl_auth_method m;
+	struct acl_auth_methods_set stored = { { &m, 1, true } };
+	struct place p;
+	struct wbuf entry;
+
+	enter_site(&p);
+	publish(p.key, "1");
+	from_json(&acl_auth_method_schema, UNBOUND, &m);
+	wb_init(&entry, 0);
+	store_entry_acl(&entry, ENTRY_ACL_AUTH_METHODS,
+	    &acl_auth_methods_set_schema, &stored);
+	server_propose(p.w.srv, &entry);
+	set_rule(&p, "service", "web", "");
+	ck_assert_str_eq(login_as(&p, p.key, "1", ",\"aud\":\"x\",\"iss\":\""
+	    PROVIDER "\""), "");
+	ck_assert_uint_eq(unbound_findings(&p), 1);
+	ck_assert_str_eq(set_method(&p, UNBOUND), "");
+	ck_assert_str_eq(set_config(&p, "", ""), "");
+	ck_assert_uint_eq(unbound_findings(&p), 0);
+	ck_assert_str_eq(set_method(&p, UNBOUND), NO_AUDIENCES);
+	wb_free(&entry);
+	schema_clear(&acl_auth_method_schema, &m);
+	leave_site(&p);
+}
+END_TEST
+
 START_TEST(finds_keys_by_their_provider)
 {
 	struct place p;
@@ -801,13 +852,16 @@ START_TEST(finds_keys_by_their_provider)
 	    "provider uses HTTPS, but the jwks_uri in its discovery document "
 	    "does not");
 	ck_assert_str_eq(set_method(&p, "{\"Name\":\"ab\",\"Type\":\"jwt\","
-	    "\"Config\":{\"OIDCDiscoveryURL\":\"" PROVIDER "\"}}"), "");
+	    "\"Config\":{\"OIDCDiscoveryURL\":\"" PROVIDER "\"}}"), NO_AUDIENCES);
+	ck_assert_str_eq(set_method(&p, "{\"Name\":\"ab\",\"Type\":\"jwt\","
+	    "\"Config\":{\"OIDCDiscoveryURL\":\"" PROVIDER "\","
+	    "\"BoundAudiences\":[\"x\"]}}"), "");
 	ck_assert_str_eq(site.url, PROVIDER "/keys");
 	set_rule(&p, "service", "web", "");
 	ck_assert_str_eq(login_as(&p, p.key, "1", ",\"aud\":\"x\",\"iss\":\""
 	    PROVIDER "\""), "");
 	ck_assert_ptr_nonnull(strstr(login_as(&p, p.key, "1",
-	    ",\"iss\":\"x\""), "invalid issuer claim"));
+	    ",\"aud\":\"x\",\"iss\":\"x\""), "invalid issuer claim"));
 	leave_site(&p);
 }
 END_TEST
@@ -849,7 +903,8 @@ END_TEST
 UNIT_MAIN("catalogd_login", fetches_keys_anew_when_it_lacks_one,
     fetches_keys_anew_when_a_signature_fails,
     trusts_a_withdrawn_key_for_ten_minutes_at_most,
-    waits_for_no_answer_that_cannot_come, finds_keys_by_their_provider, checks_auth_methods, checks_binding_rules,
+    waits_for_no_answer_that_cannot_come, finds_keys_by_their_provider,
+    a_stored_method_without_audiences_works_and_is_reported, checks_auth_methods, checks_binding_rules,
     gives_what_the_rules_bind_to_a_bearer, refuses_tokens_of_others,
     refuses_metadata_that_is_too_long, limits_the_tokens_of_one_subject,
     limits_the_number_of_logins,

@@ -150,6 +150,20 @@ auth_config_read(const struct acl_auth_method *m, struct auth_config *c)
 }
 
 bool
+auth_takes_any_audience(const struct acl_auth_method *m)
+{
+	struct jwt_config c = { 0 };
+	bool any;
+
+	if (!str_equal(m->type, "jwt"))
+		return false;
+	free(config_read(m, &jwt_config_schema, &c));
+	any = jwt_takes_any_audience(&c);
+	schema_clear(&jwt_config_schema, &c);
+	return any;
+}
+
+bool
 auth_config_load(const struct acl_auth_method *m, struct auth_config *c,
     struct reply *r)
 {

@@ -88,6 +88,12 @@ mappings_check(const struct strmap *m, const char *field)
 	return NULL;
 }
 
+bool
+jwt_takes_any_audience(const struct jwt_config *c)
+{
+	return !str_empty(c->provider_url) && c->audiences.n == 0;
+}
+
 char *
 jwt_config_check(const struct jwt_config *c)
 {
@@ -202,7 +208,7 @@ claims_read(const struct jwt_config *c, const struct json *claims,
 	const struct jwt_terms terms = {
 		.issuer = str_or(c->provider_url, c->issuer),
 		.audiences = &c->audiences,
-		.any_audience = !str_empty(c->provider_url),
+		.any_audience = jwt_takes_any_audience(c),
 		.expiration_leeway = c->expiration_leeway,
 		.not_before_leeway = c->not_before_leeway,
 		.clock_skew_leeway = c->clock_skew_leeway

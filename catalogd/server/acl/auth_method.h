@@ -61,6 +61,8 @@ char *auth_config_read(const struct acl_auth_method *, struct auth_config *);
 bool auth_config_load(const struct acl_auth_method *, struct auth_config *,
     struct reply *);
 void auth_config_clear(struct auth_config *);
+/* Like jwt_takes_any_audience(), for a method of any type. */
+bool auth_takes_any_audience(const struct acl_auth_method *);
 /*
  * Verifies the token of a login.  Returns false if the reply has an error or
  * the call must run again.  Otherwise the caller clears the identity.
@@ -83,6 +85,8 @@ bool kube_login(struct server *, const struct acl_auth_method *,
 
 /* ---- auth_jwt.c ---- */
 
+/* Returns true if JWTs that were issued for other applications are valid. */
+bool jwt_takes_any_audience(const struct jwt_config *);
 /* These return NULL, or an error that the caller frees. */
 char *jwt_config_check(const struct jwt_config *);
 /* An empty text is valid. */
@@ -137,5 +141,7 @@ char *login_token_name(const struct acl_auth_method *,
 
 /* For .enter: auth methods make tokens of this datacenter. */
 bool auth_enter(struct server *, void *req, bool here, struct reply *);
+/* Sets the polled condition for stored methods that accept any audience. */
+void auth_methods_report(const struct server *);
 
 #endif

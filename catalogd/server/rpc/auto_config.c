@@ -21,6 +21,7 @@
 #include "catalogd/server/rpc/auto_config.h"
 #include "common/acl/template.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/types/errors.h"
 
 #define NODE_MAX	256
@@ -127,6 +128,23 @@ server_auto_config_fault(const struct conf_catalog *conf)
 	free(why);
 	schema_clear(&auto_config_offer_schema, &o);
 	return fault;
+}
+
+void
+server_auto_config_report(const struct conf_catalog *conf)
+{
+	struct auto_config_offer o;
+
+	if (!offer_read(conf, &o))
+		return;
+	if (jwt_takes_any_audience(&o.jwt)) {
+		condition_set(CONDITION_AUTH_ANY_AUDIENCE, "auto_config",
+		    "It has oidc_discovery_url, but no bound_audiences.");
+		condition_advise(CONDITION_AUTH_ANY_AUDIENCE, "auto_config",
+		    "Set auto_config.authorization.static.bound_audiences on "
+		    "each server, and restart it.", "", "");
+	}
+	schema_clear(&auto_config_offer_schema, &o);
 }
 
 static bool

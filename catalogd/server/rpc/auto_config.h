@@ -11,5 +11,7 @@ struct conf_catalog;
  * and otherwise a message that the caller frees.
  */
 char *server_auto_config_fault(const struct conf_catalog *);
+/* Sets the polled condition if it accepts the JWTs of other applications. */
+void server_auto_config_report(const struct conf_catalog *);
 
 #endif
