@@ -16,8 +16,8 @@
 #include "common/base/util.h"
 #include "checkd/resolver.h"
 
-/* The rest of dnsd's limit is for joins and the names of recursors. */
-#define SENT_MAX	(HOST_LOOKUPS_MAX - 16)
+/* The rest of dnsd's limit is for proxyd, joins and the names of recursors. */
+#define SENT_MAX	(HOST_LOOKUPS_MAX - 32)
 
 struct lookup {
 	TAILQ_ENTRY(lookup)	 entry;		/* once it is sent */

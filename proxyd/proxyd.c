@@ -1,8 +1,10 @@
 /*
  * proxyd: the service mesh proxy of a node.  It connects the proxy engine
  * (common/proxy/engine.h) to catalogd, which sends the state of the sidecars,
- * and to discod, which binds their sockets.  It holds no ACL token.
+ * to discod, which binds their sockets, and to dnsd, which resolves host names.
+ * It holds no ACL token.
  */
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/util.h"
@@ -11,7 +13,9 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "common/proxy/engine.h"
+#include "common/proxy/host_cache.h"
 
+#define NO_DNSD		"dnsd is being restarted"
 #define STATUS_MS	1000
 /* The pause after a status grows with all its sidecars and listeners. */
 #define LISTENERS_PER_MS 20
@@ -19,6 +23,7 @@
 struct proxyd {
 	struct child		*child;
 	struct engine		*engine;
+	struct host_cache	*hosts;
 	struct ev_timer		*timer;		/* sends the status */
 	struct proxy_status	 sent;
 	uint64_t		 version;	/* of that status */
@@ -105,6 +110,29 @@ on_socket(struct proxyd *p, const struct imsg *m)
 }
 
 static void
+request_lookup(uint32_t id, const char *name, void *arg)
+{
+	struct proxyd	*p = arg;
+	struct ipc	*link = child_link(p->child, PROC_DNSD);
+
+	if (link != NULL)
+		ipc_send(link, IMSG_RESOLVE, id, name, strlen(name), -1);
+	else
+		host_cache_abort(p->hosts, NO_DNSD);
+}
+
+static void
+on_resolved(struct proxyd *p, const struct imsg *m)
+{
+	struct msg_resolved result;
+
+	if (!imsg_read(m, &msg_resolved_schema, &result))
+		return;
+	host_cache_resolved(p->hosts, m->id, &result);
+	schema_clear(&msg_resolved_schema, &result);
+}
+
+static void
 on_sidecar(struct proxyd *p, const struct imsg *m)
 {
 	struct sidecar sidecar;
@@ -153,6 +181,9 @@ on_message(struct child *child, enum proc peer, struct ipc *link,
 	case IMSG_BIND_FAILED:
 		on_socket(arg, m);
 		break;
+	case IMSG_RESOLVED:
+		on_resolved(arg, m);
+		break;
 	case IMSG_SIDECAR:
 		on_sidecar(arg, m);
 		break;
@@ -175,6 +206,8 @@ on_link(struct child *child, enum proc peer, struct ipc *link, void *arg)
 
 	(void)child;
 	(void)link;
+	if (peer == PROC_DNSD && p->hosts != NULL)
+		host_cache_abort(p->hosts, NO_DNSD);
 	if (peer != PROC_CATALOGD)
 		return;
 	p->has_ids = false;
@@ -190,6 +223,8 @@ on_start(struct child *child, void *arg)
 	p->child = child;
 	p->engine = engine_new(child_ev(child), capacity_connections() / 2,
 	    request_socket, p);
+	p->hosts = host_cache_new(child_ev(child), request_lookup, p);
+	engine_use_hosts(p->engine, p->hosts);
 	p->timer = ev_timer_new(child_ev(child), on_timer, p);
 	ev_timer_set(p->timer, STATUS_MS);
 }
@@ -215,6 +250,7 @@ on_stop(struct child *child, void *arg)
 	(void)child;
 	ev_timer_free(p->timer);
 	engine_free(p->engine);
+	host_cache_free(p->hosts);
 	schema_clear(&proxy_status_schema, &p->sent);
 }
 

@@ -58,7 +58,8 @@ enum proc {
 	L(DNSD, DNSD)							\
 	L(CHECKD, EXECD)						\
 	L(CHECKD, DOCKD)						\
-	L(CHECKD, DNSD)
+	L(CHECKD, DNSD)							\
+	L(PROXYD, DNSD)
 
 #define PROC_BIT(p) (1u << (p))
 

@@ -139,6 +139,8 @@ engine_conn_free(struct engine_conn *conn)
 
 	handshake_cancel(&conn->attempt);
 	ev_timer_free(conn->wait_timer);
+	host_wait_cancel(&conn->lookup);
+	strs_clear(&conn->addresses);
 	engine_end_dial(conn);
 	limit_release(&conn->share);
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);

@@ -486,11 +486,19 @@ weight_of(const struct check_service_node *entry)
 	return warning ? weights->warning : weights->passing;
 }
 
+/* Returns "ADDRESS:PORT" or "NAME:PORT", which the caller frees, or NULL. */
 static char *
 address_of(const struct check_service_node *entry)
 {
-	return literal_address(str_or(entry->service.address,
-	    str_or(entry->node.address, "")), entry->service.port);
+	const char	*host = str_or(entry->service.address,
+			    str_or(entry->node.address, ""));
+	const int64_t	 port = entry->service.port;
+	char		*address = literal_address(host, port);
+
+	if (address == NULL && port > 0 && port <= UINT16_MAX &&
+	    addr_is_host_name(host))
+		xasprintf(&address, "%s:%d", host, (int)port);
+	return address;
 }
 
 static bool
@@ -515,7 +523,7 @@ sidecar_instance_fault(const struct check_service_node *entry,
 	if (target->only_passing && !is_passing(entry))
 		return "a check has a warning, and the subset has OnlyPassing";
 	if ((address = address_of(entry)) == NULL)
-		return "it needs an IP address and a port";
+		return "it needs a valid address and a port";
 	free(address);
 	return NULL;
 }
@@ -536,10 +544,11 @@ sidecar_describe_instance(const struct check_service_node *entry,
 	    str_or(target->datacenter, home->datacenter)));
 	instance->local = strcasecmp(instance->node, home->node) == 0 &&
 	    strcasecmp(instance->datacenter, home->datacenter) == 0;
-	if (!instance->local && listen_entry_parse(&at, instance->address) &&
-	    (listen_is_loopback(&at) || listen_is_wildcard(&at)))
+	/* A host name can also stand for a loopback address. */
+	if (!instance->local && (!listen_entry_parse(&at, instance->address) ||
+	    listen_is_loopback(&at) || listen_is_wildcard(&at)))
 		instance->host = literal_address(
-		    str_or(entry->node.address, ""), at.port);
+		    str_or(entry->node.address, ""), entry->service.port);
 }
 
 void

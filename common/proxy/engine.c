@@ -556,6 +556,12 @@ engine_on_demand(struct engine *engine, engine_demand_fn *demand)
 }
 
 void
+engine_use_hosts(struct engine *engine, struct host_cache *hosts)
+{
+	engine->hosts = hosts;
+}
+
+void
 engine_free(struct engine *engine)
 {
 	const struct strs none = { 0 };

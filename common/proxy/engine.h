@@ -13,6 +13,7 @@
 #include "common/types/sidecar.h"
 
 struct engine;
+struct host_cache;
 
 /*
  * Asks the owner for a listening socket, which it passes to engine_listen(), at
@@ -33,6 +34,8 @@ struct engine *engine_new(struct ev *, size_t max_conns, engine_bind_fn *,
     void *arg);
 /* The function gets the argument of engine_new(). */
 void engine_on_demand(struct engine *, engine_demand_fn *);
+/* Lets it reach instances by host name.  The cache must outlive the engine. */
+void engine_use_hosts(struct engine *, struct host_cache *);
 /* Closes all sockets.  Accepts NULL. */
 void engine_free(struct engine *);
 

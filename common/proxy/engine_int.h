@@ -25,6 +25,7 @@
 #include "common/net/stream.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
+#include "common/proxy/host_cache.h"
 #include "common/proxy/listen_table.h"
 #include "common/proxy/table.h"
 
@@ -58,6 +59,10 @@ struct engine_conn {
 	struct handshake	 attempt;	/* waits to begin the next one */
 	struct sidecar_instance	 instance;	/* of the current attempt */
 	char			*service;	/* that the instance must be */
+	struct host_wait	 lookup;	/* of the instance's host name */
+	struct strs		 addresses;	/* its result */
+	size_t			 next_address;
+	uint16_t		 named_port;	/* for those addresses */
 	uint64_t		 secured_ms;	/* when the handshake ended */
 	struct limit_share	 dial;		/* of the current attempt */
 	struct ev_timer		*dial_timer;	/* ends the wait for `dial` */
@@ -146,6 +151,7 @@ struct engine {
 	struct limit		*conns, *dials, *retries;
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
+	struct host_cache	*hosts;		/* or NULL */
 	struct engine_load	 load;
 	struct metrics_ports	*metrics;
 	size_t			 callers;	/* in the sidecars' status */

@@ -9,6 +9,7 @@
  * its lists are.  Each attempt therefore waits for its service's turn in the
  * queue of handshakes.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -24,6 +25,7 @@
 
 static void fail_attempt(struct engine_conn *, enum path_stage, const char *);
 static size_t count_instances(const struct engine_listener *);
+static void dial_next_address(struct engine_conn *);
 
 /* Returns NULL if the upstream was removed after the connection began. */
 static struct engine_listener *
@@ -298,9 +300,15 @@ on_failed(struct stream *stream, const char *why, void *arg)
 {
 	struct engine_conn *conn = arg;
 
-	(void)stream;
-	fail_attempt(conn, conn->connected ? PATH_HANDSHAKE : PATH_CONNECT,
-	    str_or(why, "closed"));
+	if (conn->connected || conn->next_address >= conn->addresses.n) {
+		fail_attempt(conn, conn->connected ? PATH_HANDSHAKE : PATH_CONNECT,
+		    str_or(why, "closed"));
+		return;
+	}
+	engine_end_dial(conn);
+	stream_free(stream);
+	conn->net = NULL;
+	dial_next_address(conn);
 }
 
 /*
@@ -311,11 +319,14 @@ on_failed(struct stream *stream, const char *why, void *arg)
 static const char *
 address_fault(const struct engine_conn *conn, const struct sockaddr_storage *to)
 {
-	struct sockaddr_storage host;
+	struct sockaddr_storage	host;
+	struct listen_entry	at;
 
 	if (engine_is_upstream(conn->sidecar->engine, to, NULL))
 		return "a local upstream listens there";
 	if (addr_parse(str_or(conn->instance.host, ""), 0, &host) == 0 &&
+	    listen_entry_parse(&at, conn->peer) &&
+	    (listen_is_loopback(&at) || listen_is_wildcard(&at)) &&
 	    !listen_is_local(&host))
 		return "the address is valid only on that host; register the "
 		    "instance without it";
@@ -358,7 +369,7 @@ on_wait_over(void *arg)
 		    "timed out behind earlier attempts");
 		return;
 	}
-	(void)addr_parse(conn->instance.address, 0, &to);
+	(void)addr_parse(conn->peer, 0, &to);
 	connect_instance(conn, &to);
 }
 
@@ -397,6 +408,66 @@ engine_end_dial(struct engine_conn *conn)
 		ev_timer_set(next->dial_timer, 0);
 }
 
+static void
+dial_address(struct engine_conn *conn, const struct sockaddr_storage *to)
+{
+	const struct engine_listener	*listener = listener_of(conn);
+
+	if (listener == NULL) {
+		engine_conn_free(conn);
+		return;
+	}
+	addr_text(to, conn->peer, sizeof(conn->peer));
+	conn->timeout_ms = listener->upstream->connect_ms;
+	if (take_slot(conn))
+		connect_instance(conn, to);
+}
+
+/* ---- instances with a host name ---- */
+
+static void
+dial_next_address(struct engine_conn *conn)
+{
+	struct sockaddr_storage	to;
+
+	(void)addr_parse(conn->addresses.item[conn->next_address++],
+	    conn->named_port, &to);
+	dial_address(conn, &to);
+}
+
+static void
+on_resolved(const struct msg_resolved *result, void *arg)
+{
+	struct engine_conn	*conn = arg;
+
+	if (result->addrs.n == 0) {
+		fail_attempt(conn, PATH_ADDRESS, result->error);
+		return;
+	}
+	strs_copy(&conn->addresses, &result->addrs);
+	dial_next_address(conn);
+}
+
+static void
+dial_name(struct engine_conn *conn, uint64_t timeout_ms)
+{
+	struct host_cache	*hosts = conn->sidecar->engine->hosts;
+	const char		*address = str_or(conn->instance.address, "");
+	struct listen_target	 target;
+
+	if (hosts == NULL || !listen_target_parse(&target, address)) {
+		engine_conn_free(conn);
+		return;
+	}
+	(void)snprintf(conn->peer, sizeof(conn->peer), "%s", address);
+	conn->named_port = target.at.port;
+	conn->lookup = (struct host_wait){ .fn = on_resolved, .arg = conn };
+	host_cache_wait(hosts, &conn->lookup, target.host, conn->service,
+	    timeout_ms);
+}
+
+/* ---- attempts ---- */
+
 /* The upstream must have an instance. */
 static void
 dial(struct engine_conn *conn, struct engine_listener *listener)
@@ -416,14 +487,12 @@ dial(struct engine_conn *conn, struct engine_listener *listener)
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	schema_copy(&sidecar_instance_schema, &conn->instance,
 	    &instances->item[i]);
-	if (addr_parse(str_or(conn->instance.address, ""), 0, &to) == -1) {
-		engine_conn_free(conn);
-		return;
-	}
-	addr_text(&to, conn->peer, sizeof(conn->peer));
-	conn->timeout_ms = upstream->connect_ms;
-	if (take_slot(conn))
-		connect_instance(conn, &to);
+	strs_clear(&conn->addresses);
+	conn->next_address = 0;
+	if (addr_parse(str_or(conn->instance.address, ""), 0, &to) == 0)
+		dial_address(conn, &to);
+	else
+		dial_name(conn, upstream->connect_ms);
 }
 
 static void

@@ -26,6 +26,7 @@
 #include "discoctl/lib/mesh.h"
 #include "discoctl/proxy/envoy_needs.h"
 #include "discoctl/proxy/ipv6_switch.h"
+#include "discoctl/proxy/lookup.h"
 #include "discoctl/proxy/ready.h"
 #include "discoctl/proxy/registration.h"
 #include "discoctl/proxy/report.h"
@@ -479,6 +480,7 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	engine_on_demand(p.engine, on_demand);
+	engine_use_hosts(p.engine, lookup_cache_new(p.ev, p.tasks));
 	p.release_timer = ev_timer_new(p.ev, on_reservation_end, &p);
 	p.drain_timer = ev_timer_new(p.ev, on_drain_timer, &p);
 	p.ipv6 = ipv6_switch_new(p.ev);

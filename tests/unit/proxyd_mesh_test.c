@@ -196,12 +196,14 @@ START_TEST(only_instances_that_can_serve_are_used)
 	    "'Service': {'Address': '10.0.0.2', 'Port': 2}},"
 	    "{'Service': {'Address': '10.0.0.3', 'Port': 3},"
 	    "'Checks': [{'Status': 'critical'}]},"
-	    "{'Service': {'Address': 'host.example', 'Port': 4}}]}", &list);
+	    "{'Service': {'Address': '10.0.0.256', 'Port': 4}},"
+	    "{'Service': {'Address': 'host.example', 'Port': 5}}]}", &list);
 	sidecar_set_instances(&target, &list.nodes,
 	    &(struct sidecar_home){ .node = "n1", .datacenter = "dc1" });
 	used = target.instances.item;
-	ck_assert_uint_eq(target.instances.n, 2);
+	ck_assert_uint_eq(target.instances.n, 3);
 	ck_assert_str_eq(used[0].address, "10.0.0.1:1");
+	ck_assert_str_eq(used[2].address, "host.example:5");
 	ck_assert_uint_eq(used[0].weight, 2);
 	ck_assert(used[0].local && !used[1].local);
 	schema_clear(&upstream_target_schema, &target);
