@@ -318,6 +318,11 @@ hidden_cause(const struct parse *p, size_t used, size_t *at)
 		*at = (size_t)(comma - p->text);
 		return "JSON allows no trailing comma; remove it";
 	}
+	if (*token == '/' && *at + 1 < p->len &&
+	    (token[1] == '/' || token[1] == '*'))
+		return "JSON allows no comments; remove this one";
+	if (*token == '{' && p->root != NULL && p->depth == 0)
+		return "a second object begins here, but JSON allows only one";
 	/* A string that reaches the end of its line lacks a closing quote. */
 	if (*token != '"' || used <= *at || (used < p->len &&
 	    token[used - *at] != '\n' && token[used - *at] != '\r'))

@@ -73,8 +73,28 @@ compare_hcl(struct identity *first, const struct text_node *root)
 	return error;
 }
 
+/* Editors show what follows a carriage return as a line outside the comment. */
 static char *
-find_second_object(const char *text, const struct json *tree)
+find_swallowed_line(const struct text *syntax)
+{
+	for (const struct text_comments *g = syntax->comments; g != NULL;
+	    g = g->next)
+		for (const struct text_token *t = g->c; t < g->c + g->n; t++) {
+			char	*comment = xstrndup(t->s, t->len);
+			bool	 found = strncmp(comment, "/*", 2) != 0 &&
+			    hcl_lone_return(comment) > 0;
+
+			free(comment);
+			if (found)
+				return error_format("line %u: " HCL_LONE_RETURN,
+				    t->line);
+		}
+	return NULL;
+}
+
+/* Returns an error if the tree is not what the file's author sees. */
+static char *
+find_misreading(const char *text, const struct json *tree)
 {
 	static const char *const	 keys[] = { "Name", "Kind" };
 	struct text			 syntax = { 0 };
@@ -84,6 +104,7 @@ find_second_object(const char *text, const struct json *tree)
 	if (tree->truth &&
 	    text_parse_strict(&syntax, text, strlen(text), &error) == -1)
 		return error;
+	error = find_swallowed_line(&syntax);
 	for (size_t i = 0; i < NELEM(keys) && error == NULL; i++) {
 		struct identity	first = { .key = keys[i] };
 
@@ -136,7 +157,7 @@ object_text_parse(const char *text, char **error)
 	struct json	*tree = hcl_parse(text, strlen(text), why, sizeof(why));
 
 	*error = tree == NULL ? explain(text, why) :
-	    find_second_object(text, tree);
+	    find_misreading(text, tree);
 	if (*error == NULL)
 		return tree;
 	json_free(tree);

@@ -83,8 +83,8 @@ START_TEST(bad_text_is_refused_with_its_place)
 	    "invalid object key (must be a string)");
 	ck_refused("[1,\n 2 3]", 9, "line 2, column 4: parse error: after "
 	    "array element, I expect ',' or ']'");
-	ck_refused("// x\n1", 6, "line 1, column 1: lexical error: probable "
-	    "comment found in input text, comments are not enabled.");
+	ck_refused("// x\n1", 6, "line 1, column 1: JSON allows no "
+	    "comments; remove this one");
 }
 END_TEST
 
