@@ -18,7 +18,7 @@ VOLATILE = re.compile("""
 RANDOM = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|([0-9a-f]{2}:){19,}[0-9a-f]{2}|"
                     "-----BEGIN.*-----")
 # Regular expressions for the lines that may differ.  NEWS must list each of these changes.
-CORRECTED = []
+CORRECTED = [r".*Tags\.disco_deny "]
 # What to ask for, where a route takes a name.
 NAMES = {"kv/": "k", "query/": "q/explain", "config/": "service-defaults/web",
          "health/state/": "any", "acl/policy/name/": "p", "acl/role/name/": "r"}
