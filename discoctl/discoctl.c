@@ -80,11 +80,13 @@ main(int argc, char **argv)
 		help_short(ctl.prog);
 		return STATUS_NO_COMMAND;
 	}
-	if (strcmp(argv[1], "help") == 0) {
+	/* Consul has no such command, and a script gets the same failure. */
+	if (strcmp(argv[1], "help") == 0 && !advice_wanted(&ctl)) {
 		help_list(ctl.prog, stderr);
 		return STATUS_NO_COMMAND;
 	}
-	if (is_option(argv[1], "h") || is_option(argv[1], "help")) {
+	if (strcmp(argv[1], "help") == 0 || is_option(argv[1], "h") ||
+	    is_option(argv[1], "help")) {
 		help_list(ctl.prog, stdout);
 		return 0;
 	}
