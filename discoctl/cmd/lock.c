@@ -5,14 +5,13 @@
  *	the watcher	renews the session and confirms the lock; it exits when
  *			the lock is lost or this process dies
  *	the guard	reads the confirmations from a pipe, and starts and ends
- *			the command; see lock_guard.h
+ *			the command; see guard.h
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,8 +19,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
-#include "discoctl/cmd/descendants.h"
-#include "discoctl/cmd/lock_guard.h"
+#include "discoctl/cmd/guard.h"
 #include "discoctl/cmd/lock_proto.h"
 #include "discoctl/cmd/signals.h"
 
@@ -179,29 +177,18 @@ watch(struct run *r, pid_t owner, int out)
 	}
 }
 
-/*
- * Starts both children.  The guard writes its result into shared memory.
- * Returns -1 on failure, and then no command runs.
- */
+/* Starts both children.  Returns -1 on failure, and then no command runs. */
 static int
-start_children(struct run *r, struct guard_result *result, pid_t *guard,
-    pid_t *watcher)
+start_children(struct run *r, struct guard_handle *guard, pid_t *watcher)
 {
 	pid_t	 owner = getpid();
-	int	 fds[2];
 
-	if (descendants_adopt() == -1 || pipe2(fds, O_CLOEXEC) == -1)
+	if (guard_start(guard, r->lock.delay_ms, exec_command, r) == -1)
 		return -1;
-	if ((*guard = fork()) == 0) {
-		close(fds[1]);
-		*result = guard_run(fds[0], r->lock.delay_ms, exec_command, r);
-		_exit(0);
-	}
-	close(fds[0]);
-	if (*guard != -1 && (*watcher = fork()) == 0)
-		watch(r, owner, fds[1]);
-	close(fds[1]);
-	return *guard == -1 || *watcher == -1 ? -1 : 0;
+	if ((*watcher = fork()) == 0)
+		watch(r, owner, guard->fd);
+	close(guard->fd);
+	return *watcher == -1 ? -1 : 0;
 }
 
 /*
@@ -230,8 +217,9 @@ wait_guard(struct run *r, const sigset_t *signals, pid_t guard)
 static int
 run_guarded(struct run *r, struct guard_result *result)
 {
+	struct guard_handle guard;
 	sigset_t	 signals;
-	pid_t		 guard, watcher;
+	pid_t		 watcher;
 	int		 rc;
 
 	sigemptyset(&r->passed_on);
@@ -241,13 +229,11 @@ run_guarded(struct run *r, struct guard_result *result)
 		sigaddset(&signals, caught[i]);
 	signal(SIGCHLD, SIG_DFL);
 	sigprocmask(SIG_BLOCK, &signals, &r->mask);
-	if ((rc = start_children(r, result, &guard, &watcher)) == 0) {
-		wait_guard(r, &signals, guard);
+	if ((rc = start_children(r, &guard, &watcher)) == 0) {
+		wait_guard(r, &signals, guard.pid);
 		kill(watcher, SIGKILL);
 		waitpid(watcher, NULL, 0);
-		/* If the guard was killed, its descendants are now ours. */
-		if (result->cause == GUARD_FAILED)
-			guard_kill_all();
+		*result = guard_finish(&guard);
 	}
 	sigprocmask(SIG_SETMASK, &r->mask, NULL);
 	/* A signal for the process group can end the command before we see it. */
@@ -315,20 +301,13 @@ report(const struct run *r, const struct guard_result *result)
 static int
 run_command(struct run *r)
 {
-	struct guard_result	*result;
-	int			 rc = 1;
+	struct guard_result	result;
 
 	say(r, "Starting handler");
-	result = mmap(NULL, sizeof(*result), PROT_READ | PROT_WRITE,
-	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (result == MAP_FAILED || run_guarded(r, result) == -1)
-		fprintf(stderr, "Error running handler: %s\n",
-		    strerror(errno));
-	else
-		rc = report(r, result);
-	if (result != MAP_FAILED)
-		munmap(result, sizeof(*result));
-	return rc;
+	if (run_guarded(r, &result) == 0)
+		return report(r, &result);
+	fprintf(stderr, "Error running handler: %s\n", strerror(errno));
+	return 1;
 }
 
 static void

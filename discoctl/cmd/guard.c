@@ -1,9 +1,11 @@
 /*
- * The guard of "discoctl lock".  See lock_guard.h.
+ * The guard, which supervises a command.  See guard.h.
  */
 #include <err.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
@@ -12,7 +14,7 @@
 
 #include "common/base/util.h"
 #include "discoctl/cmd/descendants.h"
-#include "discoctl/cmd/lock_guard.h"
+#include "discoctl/cmd/guard.h"
 #include "discoctl/cmd/signals.h"
 
 #define KILL_AGAIN_MS	50	/* for processes that were created meanwhile */
@@ -41,12 +43,6 @@ kill_all(struct guard *g)
 		descendants_signal(g->command, SIGKILL);
 		(void)poll(NULL, 0, KILL_AGAIN_MS);
 	}
-}
-
-void
-guard_kill_all(void)
-{
-	kill_all(&(struct guard){ 0 });
 }
 
 /*
@@ -95,6 +91,21 @@ take_signals(const struct guard *g)
 	return stop;
 }
 
+/* Like take_signals(), for a command without a lock, which no signal stops. */
+static void
+relay_signals(const struct guard *g)
+{
+	struct signalfd_siginfo	info;
+
+	while (read(g->signals, &info, sizeof(info)) == sizeof(info)) {
+		int	sig = (int)info.ssi_signo;
+
+		if ((pid_t)info.ssi_pid == getppid())
+			(void)kill(sig == SIGINT || sig == SIGTERM ?
+			    -g->command : g->command, sig);
+	}
+}
+
 static void
 start_command(struct guard *g, uint64_t fencing_token)
 {
@@ -102,6 +113,9 @@ start_command(struct guard *g, uint64_t fencing_token)
 
 	if ((g->command = fork()) == -1)
 		err(1, "cannot start the command");
+	/* Both processes do this, because either may run first. */
+	if (g->delay_ms == GUARD_NO_LOCK)
+		(void)setpgid(g->command, g->command);
 	if (g->command == 0) {
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == guard)
 			g->exec(fencing_token, g->arg);
@@ -109,7 +123,7 @@ start_command(struct guard *g, uint64_t fencing_token)
 	}
 	g->started = true;
 	/*
-	 * The command stays in the caller's process group and keeps its
+	 * A lock's command stays in the caller's process group and keeps its
 	 * terminal.  Stopping or killing that group must not affect the guard.
 	 */
 	(void)setsid();
@@ -118,7 +132,8 @@ start_command(struct guard *g, uint64_t fencing_token)
 static uint64_t
 stop_time(const struct guard *g)
 {
-	return g->confirmed_ms + GUARD_SILENCE_MS(g->delay_ms);
+	return g->delay_ms == GUARD_NO_LOCK ? UINT64_MAX :
+	    g->confirmed_ms + GUARD_SILENCE_MS(g->delay_ms);
 }
 
 /* Runs the command until it has ended or must be ended, and returns why. */
@@ -150,6 +165,20 @@ supervise(struct guard *g)
 	}
 }
 
+/* The same without a lock.  Nothing is written to the pipe. */
+static enum guard_cause
+supervise_unlocked(struct guard *g)
+{
+	start_command(g, 0);
+	while (g->command != 0) {
+		if (await(g, g->confirmations, 0))
+			return GUARD_LOST;
+		relay_signals(g);
+		(void)reap(g);
+	}
+	return GUARD_EXITED;
+}
+
 static void
 end_command(struct guard *g)
 {
@@ -166,9 +195,12 @@ end_command(struct guard *g)
 	kill_all(g);
 }
 
-struct guard_result
+static struct guard_result
 guard_run(int fd, uint64_t delay_ms, guard_exec_fn *exec, void *arg)
 {
+	static const int	handled[] = {
+		SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2
+	};
 	struct guard		g = { .confirmations = fd, .exec = exec,
 				    .arg = arg, .delay_ms = delay_ms };
 	enum guard_cause	cause;
@@ -179,20 +211,69 @@ guard_run(int fd, uint64_t delay_ms, guard_exec_fn *exec, void *arg)
 	sigfillset(&set);
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	sigemptyset(&set);
-	sigaddset(&set, SIGCHLD);
-	sigaddset(&set, SIGHUP);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGUSR1);
+	for (size_t i = 0; i < NELEM(handled); i++)
+		sigaddset(&set, handled[i]);
 	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	g.timer = timerfd_create(LOCK_CLOCK, TFD_CLOEXEC);
 	if (g.signals == -1 || g.timer == -1 || descendants_adopt() == -1)
 		err(1, "cannot supervise the command");
 
-	cause = supervise(&g);
+	cause = delay_ms == GUARD_NO_LOCK ? supervise_unlocked(&g) :
+	    supervise(&g);
 	/* A command that exits may have started a daemon on purpose. */
 	if (cause != GUARD_EXITED || WIFSIGNALED(g.status))
 		end_command(&g);
 	close(g.signals);
 	close(g.timer);
 	return (struct guard_result){ cause, g.started, g.status };
+}
+
+/* ---- the parent ---- */
+
+static int
+fork_guard(struct guard_handle *h, uint64_t delay_ms, guard_exec_fn *exec,
+    void *arg)
+{
+	int	fds[2];
+
+	if (descendants_adopt() == -1 || pipe2(fds, O_CLOEXEC) == -1)
+		return -1;
+	if ((h->pid = fork()) == 0) {
+		close(fds[1]);
+		*h->result = guard_run(fds[0], delay_ms, exec, arg);
+		_exit(0);
+	}
+	close(fds[0]);
+	if (h->pid == -1) {
+		close(fds[1]);
+		return -1;
+	}
+	h->fd = fds[1];
+	return 0;
+}
+
+int
+guard_start(struct guard_handle *h, uint64_t delay_ms, guard_exec_fn *exec,
+    void *arg)
+{
+	h->result = mmap(NULL, sizeof(*h->result), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (h->result == MAP_FAILED)
+		return -1;
+	if (fork_guard(h, delay_ms, exec, arg) == 0)
+		return 0;
+	munmap(h->result, sizeof(*h->result));
+	return -1;
+}
+
+struct guard_result
+guard_finish(struct guard_handle *h)
+{
+	const struct guard_result	result = *h->result;
+
+	munmap(h->result, sizeof(*h->result));
+	/* If the guard was killed, its descendants are now ours. */
+	if (result.cause == GUARD_FAILED)
+		kill_all(&(struct guard){ 0 });
+	return result;
 }
