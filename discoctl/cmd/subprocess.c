@@ -6,14 +6,18 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/net/ev.h"
 #include "discoctl/cmd/descendants.h"
 #include "discoctl/cmd/signals.h"
 #include "discoctl/cmd/subprocess.h"
@@ -96,13 +100,19 @@ take_signals(const struct subprocess *s, struct running *r)
 static void
 supervise(const struct subprocess *s, struct running *r)
 {
+	const uint64_t	end_ms = ev_hrtime() / NS_PER_MS + s->timeout_ms;
+
 	while (r->pid != 0 && r->stop == 0) {
+		const uint64_t	now_ms = ev_hrtime() / NS_PER_MS;
 		struct pollfd	fds[] = {
 			{ .fd = r->signals, .events = POLLIN },
 			{ .fd = r->pipe[1], .events = POLLOUT }
 		};
 
-		if (poll(fds, NELEM(fds), -1) > 0 && fds[1].revents != 0)
+		if (s->timeout_ms > 0 && now_ms >= end_ms)
+			break;
+		if (poll(fds, NELEM(fds), s->timeout_ms == 0 ? -1 :
+		    (int)(end_ms - now_ms)) > 0 && fds[1].revents != 0)
 			send_input(r);
 		take_signals(s, r);
 		if (waitpid(r->pid, &r->status, WNOHANG) != 0)
@@ -158,7 +168,8 @@ subprocess_run(const struct subprocess *s)
 	r.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	if (r.signals != -1 && start(s, &r, &mask) == 0) {
 		supervise(s, &r);
-		if (r.stop != 0 || (r.signalled && WIFSIGNALED(r.status)))
+		if (r.pid != 0 || r.stop != 0 ||
+		    (r.signalled && WIFSIGNALED(r.status)))
 			end_descendants(&r);
 		descendants_disown();
 	}
@@ -171,4 +182,47 @@ subprocess_run(const struct subprocess *s)
 		(void)raise(r.stop);
 	errno = error;
 	return r.status;
+}
+
+/* Returns the error that executing the file would give, or 0. */
+static int
+exec_error(const char *path)
+{
+	struct stat	st;
+
+	if (stat(path, &st) == -1)
+		return ENOENT;
+	return S_ISREG(st.st_mode) && access(path, X_OK) == 0 ? 0 : EACCES;
+}
+
+static int
+search_error(const char *program)
+{
+	char	*list = xstrdup(str_or(getenv("PATH"), "/bin:/usr/bin"));
+	char	*rest = list, *path;
+	int	 error = ENOENT, one;
+
+	while (error != 0 && rest != NULL) {
+		xasprintf(&path, "%s/%s", str_or(strsep(&rest, ":"), "."),
+		    program);
+		if ((one = exec_error(path)) != ENOENT)
+			error = one;
+		free(path);
+	}
+	free(list);
+	return error;
+}
+
+int
+subprocess_check(const char *program)
+{
+	const int	error = *program == '\0' ? ENOENT :
+			    strchr(program, '/') != NULL ? exec_error(program) :
+			    search_error(program);
+
+	if (error == 0)
+		return 0;
+	fprintf(stderr, "Error: cannot run \"%s\": %s\n", program,
+	    strerror(error));
+	return error == ENOENT ? 127 : 126;
 }

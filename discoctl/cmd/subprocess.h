@@ -19,9 +19,16 @@ struct subprocess {
 	bool		 owns_terminal;
 	/* The start of the message if the program cannot be executed. */
 	const char	*what;
+	/* Unless this is 0, the program is ended as for SIGTERM after so long. */
+	unsigned	 timeout_ms;
 };
 
 /* Returns the status from waitpid(), or -1 with errno set. */
 int subprocess_run(const struct subprocess *);
+/*
+ * Tests whether execvp() would find a program.  Returns 0, or prints an error
+ * and returns a shell's status for it, which is 126 or 127.
+ */
+int subprocess_check(const char *program);
 
 #endif

@@ -70,6 +70,7 @@ struct ctl {
 				    size_t);
 	const char		*format;	/* of tables: NULL, pretty, json */
 	const char		*lookalike;	/* see options_hint() */
+	char			**after_dashes;	/* argv after "--", or NULL */
 	struct strs		 hidden;	/* see hide() */
 	bool			 hinted;	/* a hint was printed */
 	bool			 warned;	/* see permission_warn() */

@@ -63,23 +63,28 @@ may_write_in(const struct local_agent *agent)
 }
 
 bool
+service_file_is_name(const char *name)
+{
+	return name[strspn(name, NAME_CHARS)] == '\0';
+}
+
+bool
 service_file_open(struct service_file *f, struct local_agent *agent,
-    const char *dir, const char *name)
+    const char *dir, const char *id)
 {
 	struct answer self;
 	char why[256];
 	size_t len;
 
 	f->agent = agent;
-	if (name[strspn(name, NAME_CHARS)] != '\0')
-		return local_agent_fail(agent, "the name must consist of "
-		    "letters, digits, '-', '_' and '.'");
+	if (!service_file_is_name(id))
+		return local_agent_fail(agent, "the name " NAME_RULE);
 	if (dir == NULL && !may_write_in(agent))
 		return local_agent_fail(agent, "the agent's user can choose "
 		    "where its configuration directory is; name the directory "
 		    "with -config-dir");
 	dir = service_file_dir(agent, dir);
-	xasprintf(&f->path, "%s/service-%s.json", dir, name);
+	xasprintf(&f->path, "%s/service-%s.json", dir, id);
 	xasprintf(&f->mesh_path, "%s/" MESH_FILE, dir);
 	if ((f->previous = file_read(f->path, CONFIG_FILE_MAX, &len)) != NULL)
 		f->tree = json_parse(f->previous, len, why, sizeof(why));

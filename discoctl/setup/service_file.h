@@ -9,6 +9,7 @@
 
 #define CONFIG_DIR	"/etc/disco"
 #define CONFIG_FILE_MAX	(16 << 20)	/* the agent's limit */
+#define NAME_RULE	"must consist of letters, digits, '-', '_' and '.'"
 
 #define CONFIG_DIR_OPTION(variable)					\
 	{ "config-dir", OPT_STR, variable, "<directory>",		\
@@ -29,9 +30,12 @@ struct service_file {
 /* Returns the directory of the files.  dir is the user's choice, or NULL. */
 const char *service_file_dir(const struct local_agent *, const char *dir);
 
-/* Reads the file, which need not exist.  dir may be NULL. */
+/* Returns true if a name or an ID follows NAME_RULE.  It prints nothing. */
+bool service_file_is_name(const char *);
+
+/* Reads the file of an ID, which need not exist.  dir may be NULL. */
 bool service_file_open(struct service_file *, struct local_agent *,
-    const char *dir, const char *name);
+    const char *dir, const char *id);
 
 /*
  * Writes the file, or deletes it if text is NULL.  If mesh is true, or if the

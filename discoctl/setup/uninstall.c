@@ -50,6 +50,25 @@ cmd_services_list(struct ctl *c, int argc, char **argv)
 	return 0;
 }
 
+/* Returns an instance that was installed with -id, if the name has no file. */
+static const struct json *
+find_by_name(const struct uninstall *u, const struct answer *list)
+{
+	const struct json *s = u->file.previous == NULL ? first_row(list) : NULL;
+	bool found = false;
+	char *base;
+
+	for (; s != NULL; s = s->next) {
+		xasprintf(&base, "/service-%s.json", text_of(s, "ID"));
+		found = strcmp(text_of(s, "Service"), u->name) == 0 &&
+		    str_equal(strrchr(text_of(s, "File"), '/'), base);
+		free(base);
+		if (found)
+			break;
+	}
+	return s;
+}
+
 /* Returns false, with advice on how to remove it, if the agent has the ID. */
 static bool
 agent_lacks_service(const struct uninstall *u)
@@ -65,7 +84,10 @@ agent_lacks_service(const struct uninstall *u)
 		if (strcmp(text_of(s, "ID"), u->name) == 0)
 			break;
 	if (s == NULL)
-		lacks = true;
+		lacks = (s = find_by_name(u, &list)) == NULL ||
+		    local_agent_fail(&u->agent, "\"%s\" was installed with -id; "
+		    "run \"discoctl services uninstall %s\"", u->name,
+		    shell_word(text_of(s, "ID")).text);
 	else if (strcmp(text_of(s, "Source"), "file") == 0)
 		lacks = local_agent_fail(&u->agent, "\"%s\" is defined in %s; "
 		    "remove it there, and run \"discoctl reload\"", u->name,

@@ -50,6 +50,9 @@ def check_example(line, commands):
     if not command:
         return
     args = words[len(command):]
+    if "--" in args:
+        expect("-- COMMAND" in run(*command, "-h").stdout, f"no command can follow: {line}")
+        args = args[:args.index("--")]
     options = [arg for arg in args if arg.startswith("-") and arg != "-"]
     expect(args[:len(options)] == options or accepts(command, args),
            f"an option cannot follow an argument: {line}")

@@ -1,5 +1,5 @@
 /*
- * The option -check of services install.  See check_option.h.
+ * The option -check.  See check_option.h.
  */
 #include <ctype.h>
 #include <curl/curl.h>
@@ -9,9 +9,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/duration.h"
 #include "common/base/util.h"
+#include "discoctl/lib/check_option.h"
 #include "discoctl/lib/installation.h"
-#include "discoctl/setup/check_option.h"
 
 bool
 check_option_is_url(const char *target)
@@ -61,4 +62,19 @@ check_option_warn(const char *target)
 	    "pass, so the service will not be in DNS. Give -check a URL such "
 	    "as http://localhost:8080/health, or HOST:PORT. To run a command, "
 	    "see docs/guides/recipes.md\n"));
+}
+
+struct check_def *
+check_option_def(const char *target)
+{
+	struct check_def *def;
+
+	if (str_empty(target))
+		return NULL;
+	check_option_warn(target);
+	def = xcalloc(1, sizeof(*def));
+	def->h2ping_use_tls = true;	/* the default */
+	str_set(check_option_is_url(target) ? &def->http : &def->tcp, target);
+	(void)dur_parse(CHECK_OPTION_INTERVAL, &def->interval);
+	return def;
 }
