@@ -12,6 +12,7 @@
 #include "common/schema/walk.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/health_follow.h"
 #include "discoctl/cmd/health_report.h"
 #include "discoctl/lib/since.h"
 #include "discoctl/lib/url_name.h"
@@ -295,13 +296,44 @@ usage_error(const struct ctl *c, const struct health_request *q, int nargs,
 	return NULL;
 }
 
+/* With -follow, the words after "--" are a command. */
+static int
+follow(struct ctl *c, struct health_request *q, char **args, int nargs,
+    int64_t wait_ns)
+{
+	char **command = c->after_dashes;
+	const char *error;
+
+	if (command != NULL)
+		nargs = (int)(command - args);
+	q->query.service = nargs > 0 ? *args : NULL;
+	if (wait_ns != 0 || c->target.stale)
+		error = "The -follow option cannot be combined with -wait or "
+		    "-stale";
+	else if (command != NULL && *command == NULL)
+		error = "Specify a command after --";
+	else
+		error = usage_error(c, q, nargs, wait_ns);
+	if (error != NULL) {
+		fprintf(stderr, "%s\n", error);
+		return HEALTHY_UNKNOWN;
+	}
+	return health_follow(c, &q->query, q->min == MIN_UNSET ? 1 : q->min,
+	    command);
+}
+
 int
 cmd_health(struct ctl *c, int argc, char **argv)
 {
 	struct strs tags = { 0 };
 	struct health_request q = { .query.tags = &tags, .min = MIN_UNSET };
 	int64_t wait_ns = 0;
+	bool following = false;
 	const struct opt opts[] = {
+		{ "follow", OPT_FLAG, &following, NULL,
+		  "Keep running, and report each service that loses its last "
+		  "healthy instance or has one again. A command after -- gets "
+		  "each change as JSON on standard input.", NULL },
 		{ "min", OPT_UINT, &q.min, "<n>",
 		  "Number of healthy instances that the service needs. "
 		  "Default: 1.", NULL },
@@ -316,7 +348,10 @@ cmd_health(struct ctl *c, int argc, char **argv)
 	const char *error;
 	int first, status;
 
-	if ((first = options(c, opts, argc, argv, &status)) != -1) {
+	first = options(c, opts, argc, argv, &status);
+	if (first != -1 && following)
+		status = follow(c, &q, argv + first, argc - first, wait_ns);
+	else if (first != -1) {
 		q.query.service = first < argc ? argv[first] : NULL;
 		if ((error = usage_error(c, &q, argc - first, wait_ns)) != NULL)
 			fprintf(stderr, "%s\n", error);
