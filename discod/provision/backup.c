@@ -75,7 +75,7 @@ apply_config(const struct values *v, struct secure_state *s)
 static bool
 decides_on_acls(const struct config *c)
 {
-	return c->catalog.acl.enabled || v_set(c->values, KEY_ACL_ENABLED) ||
+	return c->catalog.acl.enabled || c->catalog.acl.turned_off ||
 	    v_bool(c->values, KEY_SECURE);
 }
 

@@ -129,12 +129,10 @@ phase_settings(const struct store *s, struct secure_state *state)
 	return state->order != 0;
 }
 
-bool
-phase_would_expose(const struct server *srv, const struct store *backup)
+enum secure_step
+phase_of_backup(const struct store *backup)
 {
-	return order_step(logged_order(backup)) == STEP_CLOSED &&
-	    !srv->agent.dev &&
-	    (!srv->conf.acl.enabled || srv->conf.acl.default_allow);
+	return (enum secure_step)order_step(logged_order(backup));
 }
 
 static void

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/pki/secure_phase.h"
+
 struct secure_state;
 struct server;
 struct store;
@@ -35,10 +37,7 @@ uint64_t phase_due(const struct server *);
  */
 bool phase_settings(const struct store *, struct secure_state *);
 
-/*
- * Returns true if restoring the store on this server would expose the data of a
- * closed cluster to callers without a token.
- */
-bool phase_would_expose(const struct server *, const struct store *backup);
+/* Returns STEP_OPEN unless the backup is of a secure cluster. */
+enum secure_step phase_of_backup(const struct store *);
 
 #endif
