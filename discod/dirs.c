@@ -19,7 +19,6 @@
 #include "discod/config/data_dir.h"
 #include "discod/dirs.h"
 #include "discod/provision/owner.h"
-#include "discod/record_store.h"
 #include "discod/rundir_gc.h"
 #include "discod/start.h"
 
@@ -208,8 +207,6 @@ make_data_dirs(struct parent *p)
 		    "its owner, or choose another -data-dir", p->cfg.data_dir,
 		    strerror(errno));
 	lock_data_dir(p);
-	/* Without a record, the directories below mean an earlier version. */
-	record_store_create(p);
 	for (i = 0; i < PROC_MAX; i++) {
 		if ((path = data_of(p, (enum proc)i)) == NULL)
 			continue;

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/base/log.h"
@@ -24,21 +23,6 @@ record_path(const struct parent *p)
 
 	xasprintf(&path, "%s/" RECORD_FILE, p->cfg.data_dir);
 	return path;
-}
-
-void
-record_store_create(const struct parent *p)
-{
-	struct config_record	 bare = *p->cfg.record;
-	char			*path = record_path(p), *text;
-
-	bare.settings.n = 0;
-	text = record_text(&bare);
-	/* record_store_start() reports a failure. */
-	if (text != NULL && access(path, F_OK) == -1)
-		(void)file_write_atomic(path, text, strlen(text), RECORD_MODE);
-	free(text);
-	free(path);
 }
 
 void

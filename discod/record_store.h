@@ -7,8 +7,6 @@
 
 #include "discod/parent.h"
 
-/* Gives a locked data directory a record without settings, if it has none. */
-void record_store_create(const struct parent *);
 /*
  * Writes the record at once.  Call it when the listeners are open, so that a
  * setting that prevents the start does not outlast the content of its file.

@@ -78,16 +78,21 @@ sources_settle(struct sources *s)
 
 	for (size_t i = s->n; i-- > 0;) {
 		struct source *src = &s->item[i];
-		bool drop = src->tree == NULL;
+		bool drop = false;
 
-		if (!drop && *src->file == '/' && stat(src->file, &st) == 0 &&
+		if (*src->file == '/' && stat(src->file, &st) == 0 &&
 		    S_ISREG(st.st_mode)) {
 			src->dev = st.st_dev;
 			src->ino = st.st_ino;
 		}
-		for (size_t j = i + 1; src->ino != 0 && j < s->n; j++)
-			drop |= s->item[j].ino == src->ino &&
-			    s->item[j].dev == src->dev;
+		for (size_t j = i + 1; src->ino != 0 && j < s->n; j++) {
+			if (s->item[j].ino != src->ino ||
+			    s->item[j].dev != src->dev)
+				continue;
+			drop = true;
+			if (src->name == FILE_USUAL)
+				s->item[j].name = FILE_USUAL;
+		}
 		if (drop)
 			sources_drop(s, i);
 	}
@@ -120,11 +125,11 @@ read_text(const char *path, size_t *len, unsigned *odd)
 	return text;
 }
 
-void
-sources_load(struct sources *s, struct source *src, struct strs *warnings,
-    struct problems *p)
+static void
+read_file(struct sources *s, const char *path, enum file_name name,
+    enum syntax syntax, struct strs *warnings, struct problems *p)
 {
-	const char *path = src->file;
+	struct json *tree;
 	char err[256], *text;
 	size_t len;
 	unsigned odd;
@@ -136,33 +141,24 @@ sources_load(struct sources *s, struct source *src, struct strs *warnings,
 		return;
 	}
 	braced = text[strspn(text, BLANK)] == '{';
-	if (src->syntax == SYNTAX_BY_NAME)
-		src->syntax = braced ? SYNTAX_JSON : SYNTAX_HCL;
+	if (syntax == SYNTAX_BY_NAME)
+		syntax = braced ? SYNTAX_JSON : SYNTAX_HCL;
 	if (odd > 0)
 		warning(warnings, path, "line %u: " TEXT_ODD, odd);
-	if (src->syntax == SYNTAX_HCL && hcl_lone_return(text) > 0)
+	if (syntax == SYNTAX_HCL && hcl_lone_return(text) > 0)
 		warning(warnings, path, "line %u: " HCL_LONE_RETURN,
 		    hcl_lone_return(text));
-	src->tree = parse(text, len, src->syntax, err, sizeof(err));
+	tree = parse(text, len, syntax, err, sizeof(err));
 	free(text);
-	/* A failed template can leave its comments, but "{}" is intended. */
-	if (src->tree == NULL)
-		problem(p, path, "invalid %s: %s%s", src->syntax == SYNTAX_HCL ?
+	if (tree == NULL) {
+		problem(p, path, "invalid %s: %s%s", syntax == SYNTAX_HCL ?
 		    "HCL" : "JSON", err, odd > 0 ? "; " TEXT_ODD : "");
-	else if (src->tree->child == NULL && !braced)
+		return;
+	}
+	/* A failed template can leave its comments, but "{}" is intended. */
+	if (tree->child == NULL && !braced)
 		strs_add(&s->empty, path);
-}
-
-static void
-read_file(struct sources *s, const char *path, enum syntax syntax,
-    struct strs *warnings, struct problems *p)
-{
-	struct source *src = add(s, path, NULL);
-
-	src->syntax = syntax;
-	sources_load(s, src, warnings, p);
-	if (src->tree == NULL)
-		sources_drop(s, s->n - 1);
+	add(s, path, tree)->name = name;
 }
 
 void
@@ -205,21 +201,6 @@ warn_of_skip(const char *path, struct strs *warnings)
 	    ".json, or config format must be set", path);
 }
 
-/* sources_name_hidden() reports the hidden ones. */
-void
-sources_skip(struct sources *s, struct source *src, struct strs *warnings)
-{
-	json_free(src->tree);
-	src->tree = NULL;
-	if (src->hidden)
-		return;
-	warning(warnings, NULL, "skipping file %s, because this host has "
-	    "always run without it; a start with an empty data directory reads "
-	    "it; to use it now, give it the extension .hcl or .json",
-	    src->file);
-	strs_add(&s->skipped, src->file);
-}
-
 /* A device such as /dev/null is only a substitute for a file. */
 static void
 read_named(struct sources *s, const char *path, const struct strs *paths,
@@ -228,14 +209,14 @@ read_named(struct sources *s, const char *path, const struct strs *paths,
 	struct stat st;
 
 	if ((syntax = syntax_of(path, true, syntax)) != SYNTAX_BY_NAME)
-		read_file(s, path, syntax, warnings, p);
+		read_file(s, path, FILE_USUAL, syntax, warnings, p);
 	else if (strmap_get(&piped, path) != NULL)
-		add(s, path, NULL);
+		read_file(s, path, FILE_OTHER_EXTENSION, syntax, warnings, p);
 	else if (stat(path, &st) == -1 ||
 	    (!S_ISREG(st.st_mode) && !S_ISFIFO(st.st_mode)))
 		warn_of_skip(path, warnings);
 	else if (sources_takes_named(path, paths))
-		add(s, path, NULL);
+		read_file(s, path, FILE_OTHER_EXTENSION, syntax, warnings, p);
 	else {
 		warn_of_skip(path, warnings);
 		strs_add(&s->skipped, path);
@@ -243,20 +224,18 @@ read_named(struct sources *s, const char *path, const struct strs *paths,
 }
 
 static void
-add_hidden(struct sources *s, const char *path, enum syntax syntax)
+read_hidden(struct sources *s, const char *path, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
 {
-	struct source *src;
 	struct stat st;
 
 	if (stat(path, &st) == -1)
 		return;
 	if (S_ISDIR(st.st_mode))
 		strs_add(&s->empty, path);
-	else if (S_ISREG(st.st_mode) && sources_takes_hidden(path, syntax)) {
-		src = add(s, path, NULL);
-		src->syntax = syntax_of(path, false, syntax);
-		src->hidden = true;
-	}
+	else if (S_ISREG(st.st_mode) && sources_takes_hidden(path, syntax))
+		read_file(s, path, FILE_HIDDEN, syntax_of(path, false, syntax),
+		    warnings, p);
 }
 
 /* Subdirectories are passed over, as Consul does. */
@@ -275,7 +254,7 @@ read_entry(struct sources *s, const char *path, enum syntax syntax,
 			    "directory; Docker creates one if a file to be "
 			    "mounted does not exist", path);
 	} else if ((syntax = syntax_of(path, false, syntax)) != SYNTAX_BY_NAME)
-		read_file(s, path, syntax, warnings, p);
+		read_file(s, path, FILE_USUAL, syntax, warnings, p);
 	else
 		warn_of_skip(path, warnings);
 }
@@ -302,7 +281,7 @@ read_dir(struct sources *s, const char *dir, enum syntax syntax,
 	for (i = 0; i < n; i++) {
 		xasprintf(&path, "%s/%s", dir, list[i]->d_name);
 		if (list[i]->d_name[0] == '.')
-			add_hidden(s, path, syntax);
+			read_hidden(s, path, syntax, warnings, p);
 		else
 			read_entry(s, path, syntax, warnings, p);
 		free(path);

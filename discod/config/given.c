@@ -49,7 +49,6 @@ given_restore(const struct config *running, struct config *c, struct defs *d)
 	strs_copy(&c->skipped, &running->skipped);
 	strs_copy(&c->with_secrets, &running->with_secrets);
 	strmap_copy(&c->lost, &running->lost);
-	strmap_copy(&c->held_back, &running->held_back);
 	c->record = record_new();
 	schema_copy(&config_record_schema, c->record, running->record);
 }

@@ -1,19 +1,13 @@
 /*
  * The merging of files and options; see input.h.
- *
- * Earlier versions skipped files with an odd name, and all but the last part of
- * a repeated "acl".  Reading those could turn ACLs on and end a host's DNS, so a
- * host that has run in that way goes on doing so.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
-#include "common/codec/loose.h"
 #include "discod/config/environment.h"
 #include "discod/config/image_mode.h"
 #include "discod/config/input.h"
@@ -84,119 +78,50 @@ find_data_dir(const struct input *in)
 	return dir;
 }
 
-/* Consul reads hidden files. */
-static bool
-has_run_without(const struct last_run *last, const struct source *src)
-{
-	return last->agent == LAST_EARLIER_DISCO ||
-	    (last->agent == LAST_CONSUL && !src->hidden) ||
-	    record_lists(&last->record.skipped, src->file);
-}
-
-/* Reads or skips each file with an odd name. */
-static void
-settle_odd_files(struct input *in)
-{
-	const struct strs	*earlier = &in->last.record.skipped;
-	struct config		*c = in->config;
-	struct sources		*s = &in->files;
-
-	/* One start with other options must not end this. */
-	for (size_t i = 0; i < earlier->n; i++)
-		if (access(earlier->item[i], F_OK) == 0)
-			strs_add(&c->record->skipped, earlier->item[i]);
-	for (size_t i = 0; i < s->n; i++) {
-		struct source	*src = &s->item[i];
-		bool		 skip;
-
-		if (src->tree != NULL)
-			continue;
-		skip = has_run_without(&in->last, src);
-		if (skip && !record_lists(&c->record->skipped, src->file))
-			strs_add(&c->record->skipped, src->file);
-		/* A check of a new file must still notice its syntax errors. */
-		if (!skip || (in->flags->validate && !src->hidden))
-			sources_load(s, src, &c->warnings, in->problems);
-		if (skip)
-			sources_skip(s, src, &c->warnings);
-	}
-	sources_settle(s);
-}
-
-/* Finds the last run, and reads the files that depend on it. */
+/* Finds out what ran last. */
 static void
 recall(struct input *in, const struct config *running)
 {
-	char *dir, *other;
+	char *dir;
 
 	if (running != NULL) {
 		in->last.agent = LAST_RECORDED;
 		schema_copy(&config_record_schema, &in->last.record,
 		    running->record);
-		settle_odd_files(in);
 		return;
 	}
 	dir = find_data_dir(in);
 	record_load(dir, &in->last, &in->config->warnings);
-	settle_odd_files(in);
-	other = find_data_dir(in);
-	if (!str_equal(dir, other)) {
-		schema_clear(&config_record_schema, &in->last.record);
-		record_load(other, &in->last, &in->config->warnings);
-	}
-	free(other);
 	free(dir);
+}
+
+/* Consul reads hidden files. */
+static bool
+has_run_without(const struct last_run *last, const struct source *src)
+{
+	return (last->agent == LAST_EARLIER_DISCO && src->name != FILE_USUAL) ||
+	    (last->agent == LAST_CONSUL && src->name == FILE_OTHER_EXTENSION) ||
+	    record_lists(&last->record.skipped, src->file);
+}
+
+/* Names a file of which the last program has not read everything. */
+static void
+warn_of_new_effect(const struct input *in, const struct source *src)
+{
+	struct strs *warnings = &in->config->warnings;
+
+	if (has_run_without(&in->last, src))
+		warning(warnings, src->file, "this file now counts, although "
+		    "the host has run without it; remove it if you do not "
+		    "want its settings");
+	else if (record_lists(&in->last.record.last_acl_only, src->file))
+		warning(warnings, src->file, "every acl block of this file now "
+		    "counts, although the host has used only the last; remove "
+		    "those that you do not want");
 }
 
 /* ---- one source ---- */
 
-/* Returns the key if this member of "acl" can close an agent, or KEY_MAX. */
-static enum key
-closing_key(const struct json *m)
-{
-	if (strcasecmp(m->key, "enabled") == 0)
-		return KEY_ACL_ENABLED;
-	return strcasecmp(m->key, "default_policy") == 0 ? KEY_ACL_DEFAULT :
-	    KEY_MAX;
-}
-
-/* Turns such members into null, which is the same as omitting them. */
-static void
-hold_back_part(struct config *c, struct json *part, const char *file)
-{
-	enum key	 key;
-	char		*where;
-
-	for (struct json *m = part->child; m != NULL; m = m->next) {
-		if ((key = closing_key(m)) == KEY_MAX)
-			continue;
-		loose_value(m, JSON_BOOL);
-		xasprintf(&where, "%s:%u:%u", file, m->line, m->col);
-		if (m->type == JSON_BOOL ? m->truth : str_equal(m->str, "deny"))
-			strmap_put(&c->held_back, where, config_keys[key].path);
-		free(where);
-		m->type = JSON_NULL;
-		if (!strs_has(&c->record->last_acl_only, file))
-			strs_add(&c->record->last_acl_only, file);
-	}
-}
-
-static void
-hold_back_acls(struct input *in, const struct source *src)
-{
-	if (in->last.agent != LAST_EARLIER_DISCO &&
-	    !record_lists(&in->last.record.last_acl_only, src->file))
-		return;
-	for (struct json *m = src->tree->child; m != NULL; m = m->next) {
-		if (!loose_has_parts(m) || strcasecmp(m->key, "acl") != 0)
-			continue;
-		for (struct json *part = m->child; part != m->last;
-		    part = part->next)
-			hold_back_part(in->config, part, src->file);
-	}
-}
-
-/* An empty variable has meant allow to the versions that kept no record. */
 static void
 fill_empty_policy(const struct last_run *last, struct values *vs)
 {
@@ -204,8 +129,8 @@ fill_empty_policy(const struct last_run *last, struct values *vs)
 
 	if (v->empty_variable == NULL || !str_empty(v->str))
 		return;
-	str_set(&v->str, last->agent == LAST_EARLIER_DISCO ||
-	    str_equal(last->record.default_policy, "allow") ? "allow" : "deny");
+	str_set(&v->str, str_equal(last->record.default_policy, "allow") ?
+	    "allow" : "deny");
 }
 
 /*
@@ -239,9 +164,8 @@ apply_source(struct input *in, const struct source *src)
 
 	if (in->flags->environment)
 		environment_expand(src->tree, getenv, src->file, &empty, p);
-	hold_back_acls(in, src);
-	/* An upgrade makes the earlier parts of a block count. */
-	if (in->flags->validate || in->last.agent == LAST_EARLIER_DISCO)
+	warn_of_new_effect(in, src);
+	if (in->flags->validate)
 		warn_of_joined(src->tree, true, "", src->file, &c->warnings);
 	if (p->line.n == before)
 		values_tree(c->values, in->defs, src->tree, src->file,
@@ -314,10 +238,10 @@ input_read(const struct flags *f, const struct config *running, struct config *c
 		sources_insert(&in.texts, in.texts.n, f->hcl.item[i], SYNTAX_HCL,
 		    "-hcl", p);
 	image_local_config(&in.files, &f->sources, p);
+	sources_settle(&in.files);
 	recall(&in, running);
 	strs_copy(&c->skipped, &in.files.skipped);
-	sources_unread(&in.files, &f->sources, f->syntax, &c->unread);
-	sources_name_hidden(&c->unread, &c->warnings);
+	sources_unread(&in.files, &f->sources, &c->unread);
 	sources_with_secrets(&in.files, &c->with_secrets);
 	apply_all(&in);
 	protections_restore(c, &in.last.record, &in.files.empty, p);

@@ -271,37 +271,11 @@ is_deny(const struct values *v, enum key key)
 	return str_equal(v_str(v, key), "deny");
 }
 
-static void
-report_ignored(struct config *c, const char *where, const char *key,
-    const char *reason)
+bool
+protections_deny_in_vain(const struct values *v)
 {
-	char *text;
-
-	xasprintf(&text, "%s has no effect, because %s", key, reason);
-	warning(&c->warnings, where, "%s", text);
-	strmap_put(&c->acls_ignored, where, text);
-	free(text);
-}
-
-void
-protections_check_acls(struct config *c)
-{
-	const struct values	*v = c->values;
-	const char		*policy = config_keys[KEY_ACL_DEFAULT].path;
-
-	for (size_t i = 0; i < c->held_back.n; i++) {
-		const struct str_pair *held = &c->held_back.item[i];
-
-		if (!v_bool(v, KEY_ACL_ENABLED) ||
-		    (str_equal(held->val, policy) && !is_deny(v, KEY_ACL_DEFAULT)))
-			report_ignored(c, held->key, held->val, "this host has "
-			    "always used only the last acl block of the file; "
-			    "to apply it, merge the blocks");
-	}
-	if (v_bool(v, KEY_SERVER) && !v_set(v, KEY_ACL_ENABLED) &&
-	    is_deny(v, KEY_ACL_DEFAULT))
-		report_ignored(c, v_where(v, KEY_ACL_DEFAULT), policy,
-		    "acl.enabled is not set; every request is allowed");
+	return v_bool(v, KEY_SERVER) && !v_set(v, KEY_ACL_ENABLED) &&
+	    is_deny(v, KEY_ACL_DEFAULT);
 }
 
 static bool

@@ -23,8 +23,10 @@ void protections_restore(struct config *c, const struct config_record *last,
 /* Adds the remedy for each file of c->lost to the warnings or the errors. */
 void protections_explain_lost(const struct config *c, struct strs *lines);
 
-/* Fills in c->acls_ignored, with warnings.  Call it after config_build(). */
-void protections_check_acls(struct config *c);
+#define DENY_IN_VAIN	"acl.default_policy has no effect, because acl.enabled " \
+			"is not set; every request is allowed"
+/* Returns true if a server has the default policy deny, but no acl.enabled. */
+bool protections_deny_in_vain(const struct values *);
 
 /*
  * Adds the keys of ACLs and TLS that need a restart, and to which the new values

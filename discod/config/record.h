@@ -1,7 +1,7 @@
 /*
  * The record of the configuration: what the data directory remembers of the
- * last start or reload.  With it, neither a damaged file nor an upgrade changes
- * what protects the agent.  It has no secret.  See docs/internals/storage.md.
+ * last start or reload.  With it, a damaged file does not open the agent.  It has
+ * no secret.  See docs/internals/storage.md.
  */
 #ifndef DISCOD_CONFIG_RECORD_H
 #define DISCOD_CONFIG_RECORD_H
@@ -24,10 +24,10 @@ SCHEMA_DECLARE(recorded_setting, RECORDED_SETTING)
 	/* These are in the order in which they were read. */		\
 	F(T, LIST, recorded_setting, settings, "settings", S_EMPTY, NULL) \
 	F(T, STR, , default_policy, "default_policy", 0, NULL)		\
-	/* The host has always run without these files. */		\
-	F(T, STRS, , skipped, "skipped", S_EMPTY, NULL)			\
-	/* In these, only the last "acl" block can enable ACLs. */	\
-	F(T, STRS, , last_acl_only, "last_acl_only", S_EMPTY, NULL)
+	/* Version 1.2 wrote these: the files that it skipped, and */	\
+	/* those in which it used only the last "acl" block. */		\
+	F(T, STRS, , skipped, "skipped", S_OMIT, NULL)			\
+	F(T, STRS, , last_acl_only, "last_acl_only", S_OMIT, NULL)
 SCHEMA_DECLARE(config_record, CONFIG_RECORD)
 
 enum last_agent {

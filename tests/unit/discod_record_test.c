@@ -1,6 +1,6 @@
 /*
  * Starts that follow each other in one data directory: what the record keeps in
- * force after a file is damaged, and what it keeps out after an upgrade.
+ * force after a file is damaged, and that nothing else depends on the last run.
  */
 #include <sys/stat.h>
 
@@ -233,8 +233,8 @@ END_TEST
 START_TEST(version_1_of_the_record_opens)
 {
 	put("conf/acl.hcl", "");
-	put("conf/parts.hcl", "acl = [{ default_policy = \"allow\" }] acl = [{}]");
-	put("old.conf", "node_name = \"old\"");
+	put("conf/parts.hcl", "acl = [{ token_ttl = \"1s\" }] acl = [{}]");
+	put("old.conf", "node_name = \"new\"");
 	ck_assert_int_eq(mkdir("data", 0755), 0);
 	put("data/" RECORD_FILE, "{\"version\": 1, \"settings\": ["
 	    "{\"file\": \"conf/acl.hcl\", \"key\": \"acl.enabled\", "
@@ -246,7 +246,9 @@ START_TEST(version_1_of_the_record_opens)
 	    "\"skipped\": [\"old.conf\"], \"last_acl_only\": [\"conf/parts.hcl\"], "
 	    "\"of_a_later_version\": 1}");
 	START_CLOSED("-config-file old.conf");
-	ck_assert_str_ne(cfg.agent.node_name, "old");
+	ck_assert_str_eq(cfg.agent.node_name, "new");
+	ck_assert(any_line(&cfg.warnings, "old.conf: this file now counts"));
+	ck_assert(any_line(&cfg.warnings, "parts.hcl: every acl block"));
 }
 END_TEST
 
@@ -269,29 +271,27 @@ START_TEST(a_new_host_reads_them)
 }
 END_TEST
 
-START_TEST(an_upgrade_does_not_turn_acls_on)
+START_TEST(a_host_that_skipped_them_reads_them_too)
 {
 	ck_assert_int_eq(path_make("data/dns", 0700), 0);
 	put(misread[_i].path, misread[_i].text);
-	for (int i = 0; i < 2; i++) {
-		START_OPEN(misread[_i].options);
-		reload();
-		ck_assert_uint_eq(cfg.need_restart.n, 0);
-		ck_assert_uint_gt(cfg.skipped.n + cfg.unread.n +
-		    cfg.acls_ignored.n, 0);
-	}
-	put("new.conf", ACLS);
-	START_CLOSED("-config-file new.conf");
+	START_CLOSED(misread[_i].options);
+	ck_assert(any_line(&cfg.warnings, "now counts") ==
+	    (strcmp(misread[_i].text, PARTS) != 0));
+	START_CLOSED(misread[_i].options);
+	ck_assert_uint_eq(cfg.warnings.n, 0);
 }
 END_TEST
 
-START_TEST(consuls_data_keeps_what_consul_read)
+START_TEST(only_what_consul_skipped_is_named)
 {
 	ck_assert_int_eq(path_make("data/serf", 0700), 0);
 	put("conf/.acl.hcl", ACLS);
-	put("name.conf", "node_name = \"unread\"");
+	put("name.conf", "node_name = \"new\"");
 	START_CLOSED("-config-file name.conf");
-	ck_assert_str_ne(cfg.agent.node_name, "unread");
+	ck_assert_str_eq(cfg.agent.node_name, "new");
+	ck_assert_uint_eq(cfg.warnings.n, 1);
+	ck_assert(any_line(&cfg.warnings, "name.conf: this file now counts"));
 }
 END_TEST
 
@@ -343,7 +343,7 @@ START_TEST(an_empty_policy_keeps_its_last_value)
 		ck_assert(any_line(&cfg.warnings, "variable P is empty"));
 	}
 	ck_assert_int_eq(unlink("data/" RECORD_FILE), 0);
-	START_OPEN("-config-env");
+	START_CLOSED("-config-env");
 	unsetenv("P");
 }
 END_TEST
@@ -389,9 +389,9 @@ START_TEST(deny_without_enabled_is_reported_on_a_server)
 	START_OPEN("-server");
 	ck_assert(any_line(&cfg.warnings, "acl.enabled is not set"));
 	START("-server -hcl acl{enabled=false}");
-	ck_assert_uint_eq(cfg.acls_ignored.n, 0);
+	ck_assert_uint_eq(cfg.warnings.n, 0);
 	START("");
-	ck_assert_uint_eq(cfg.acls_ignored.n, 0);
+	ck_assert_uint_eq(cfg.warnings.n, 0);
 }
 END_TEST
 
@@ -410,9 +410,9 @@ main(void)
 	tcase_add_test(tc, a_record_that_is_unusable_skips_nothing);
 	tcase_add_test(tc, version_1_of_the_record_opens);
 	tcase_add_loop_test(tc, a_new_host_reads_them, 0, NELEM(misread));
-	tcase_add_loop_test(tc, an_upgrade_does_not_turn_acls_on, 0,
+	tcase_add_loop_test(tc, a_host_that_skipped_them_reads_them_too, 0,
 	    NELEM(misread));
-	tcase_add_test(tc, consuls_data_keeps_what_consul_read);
+	tcase_add_test(tc, only_what_consul_skipped_is_named);
 	tcase_add_test(tc, certificates_and_copies_are_no_configuration);
 	tcase_add_test(tc, a_pipe_is_read_once);
 	tcase_add_test(tc, an_empty_policy_keeps_its_last_value);
