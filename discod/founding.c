@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "discod/children.h"
 #include "discod/config/config_int.h"
+#include "discod/config/denial.h"
 #include "discod/founding.h"
 #include "discod/takeover/standby.h"
 
@@ -122,6 +123,7 @@ founding_abort(struct parent *p)
 	if (!founding_has_new_keys(p) || standby_has_log(p) ||
 	    is_secondary(p))
 		return;
+	denial_forget_phase(p->cfg.data_dir);
 	for (i = 0; i < NELEM(names); i++)
 		remove_file(p, names[i]);
 	dir = config_secure_path(p->cfg.data_dir, "");

@@ -1,6 +1,7 @@
 /*
  * Mistakes from which a server must not create a cluster: a placeholder as the
- * management token, and an intention that is invalid.
+ * management token, an intention that is invalid, and the default policy deny
+ * without acl.enabled.
  */
 #ifndef DISCOD_CONFIG_BOOTSTRAP_CHECK_H
 #define DISCOD_CONFIG_BOOTSTRAP_CHECK_H

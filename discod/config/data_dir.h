@@ -12,4 +12,7 @@
  */
 const char *dirs_name(enum proc);
 
+/* Returns true if the directory has a Raft log of disco or of Consul. */
+bool data_dir_has_log(const char *data_dir);
+
 #endif

@@ -49,7 +49,7 @@ given_restore(const struct config *running, struct config *c, struct defs *d)
 	strs_copy(&c->skipped, &running->skipped);
 	strs_copy(&c->with_secrets, &running->with_secrets);
 	strmap_copy(&c->lost, &running->lost);
-	c->record = record_new();
+	c->record = xcalloc(1, sizeof(*c->record));
 	schema_copy(&config_record_schema, c->record, running->record);
 }
 

@@ -8,6 +8,8 @@
 
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
+#include "discod/config/data_dir.h"
+#include "discod/config/denial.h"
 #include "discod/config/environment.h"
 #include "discod/config/image_mode.h"
 #include "discod/config/input.h"
@@ -78,21 +80,24 @@ find_data_dir(const struct input *in)
 	return dir;
 }
 
-/* Finds out what ran last. */
-static void
+/* Finds out what ran last, and returns true if the host has a server's data. */
+static bool
 recall(struct input *in, const struct config *running)
 {
-	char *dir;
+	char	*dir;
+	bool	 has_log;
 
 	if (running != NULL) {
 		in->last.agent = LAST_RECORDED;
 		schema_copy(&config_record_schema, &in->last.record,
 		    running->record);
-		return;
+		return running->agent.server;
 	}
 	dir = find_data_dir(in);
 	record_load(dir, &in->last, &in->config->warnings);
+	has_log = dir != NULL && data_dir_has_log(dir);
 	free(dir);
+	return has_log;
 }
 
 /* Consul reads hidden files. */
@@ -129,8 +134,8 @@ fill_empty_policy(const struct last_run *last, struct values *vs)
 
 	if (v->empty_variable == NULL || !str_empty(v->str))
 		return;
-	str_set(&v->str, str_equal(last->record.default_policy, "allow") ?
-	    "allow" : "deny");
+	str_set(&v->str, str_equal(last->record.default_policy, "allow") &&
+	    !denial_is_recorded(&last->record) ? "allow" : "deny");
 }
 
 /*
@@ -231,6 +236,7 @@ input_read(const struct flags *f, const struct config *running, struct config *c
     struct defs *d, struct problems *p)
 {
 	struct input in = { .flags = f, .config = c, .defs = d, .problems = p };
+	bool was_server;
 
 	c->record = record_new();
 	sources_read(&in.files, &f->sources, f->syntax, &c->warnings, p);
@@ -239,12 +245,14 @@ input_read(const struct flags *f, const struct config *running, struct config *c
 		    "-hcl", p);
 	image_local_config(&in.files, &f->sources, p);
 	sources_settle(&in.files);
-	recall(&in, running);
+	was_server = recall(&in, running);
 	strs_copy(&c->skipped, &in.files.skipped);
 	sources_unread(&in.files, &f->sources, &c->unread);
 	sources_with_secrets(&in.files, &c->with_secrets);
 	apply_all(&in);
 	protections_restore(c, &in.last.record, &in.files.empty, p);
+	denial_carry(c->record, &in.last.record,
+	    was_server || v_bool(c->values, KEY_SERVER));
 	sources_clear(&in.files);
 	sources_clear(&in.texts);
 	schema_clear(&config_record_schema, &in.last.record);

@@ -18,6 +18,7 @@
 #define RECORD_VERSION	1
 
 SCHEMA_DEFINE(recorded_setting, RECORDED_SETTING)
+SCHEMA_DEFINE(denial, DENIAL)
 SCHEMA_DEFINE(config_record, CONFIG_RECORD)
 
 struct config_record *
@@ -26,6 +27,7 @@ record_new(void)
 	struct config_record *r = xcalloc(1, sizeof(*r));
 
 	r->version = RECORD_VERSION;
+	r->denial = xcalloc(1, sizeof(*r->denial));
 	return r;
 }
 

@@ -19,11 +19,19 @@
 	F(T, STRS, , values, "values", S_EMPTY, NULL)
 SCHEMA_DECLARE(recorded_setting, RECORDED_SETTING)
 
+/* What has closed a server; see denial.h. */
+#define DENIAL(F, T)							\
+	F(T, BOOL, , by_keys, "by_keys", 0, NULL)			\
+	F(T, BOOL, , by_phase, "by_phase", 0, NULL)			\
+	F(T, STRMAP, , companions, "companions", S_OMIT, NULL)
+SCHEMA_DECLARE(denial, DENIAL)
+
 #define CONFIG_RECORD(F, T)						\
 	F(T, UINT, , version, "version", 0, NULL)			\
 	/* These are in the order in which they were read. */		\
 	F(T, LIST, recorded_setting, settings, "settings", S_EMPTY, NULL) \
 	F(T, STR, , default_policy, "default_policy", 0, NULL)		\
+	F(T, PTR, denial, denial, "denial", 0, NULL) /* NULL from 1.2 */ \
 	/* Version 1.2 wrote these: the files that it skipped, and */	\
 	/* those in which it used only the last "acl" block. */		\
 	F(T, STRS, , skipped, "skipped", S_OMIT, NULL)			\

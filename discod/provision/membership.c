@@ -14,9 +14,9 @@
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/ticket.h"
-#include "common/snapshot/raft_dir.h"
 #include "discod/config/config_int.h"
 #include "discod/config/data_dir.h"
+#include "discod/config/denial.h"
 #include "discod/provision/backup.h"
 #include "discod/provision/enroll.h"
 #include "discod/provision/helper_run.h"
@@ -82,18 +82,13 @@ find_holdings(const char *data_dir)
 {
 	struct secure_state state;
 	struct holdings h;
-	char *catalog, *consul;
 
-	xasprintf(&catalog, "%s/%s", data_dir, dirs_name(PROC_CATALOGD));
-	xasprintf(&consul, "%s/raft", data_dir);
 	h.secure = read_state(data_dir, &state);
 	h.server = state.server;
 	h.closed = h.secure && order_step(order_of(state.order)) == STEP_CLOSED;
-	h.log = replica_dir_has_log(catalog) || access(consul, F_OK) == 0;
+	h.log = data_dir_has_log(data_dir);
 	h.unfinished = state.server && state.servers.n == 0 && !h.log;
 	schema_clear(&secure_state_schema, &state);
-	free(consul);
-	free(catalog);
 	return h;
 }
 
@@ -433,6 +428,8 @@ membership_undo(const struct membership_change *change)
 		return xstrdup("the host keeps its new credentials; correct "
 		    "the cause and start the agent");
 	error = data_dir_lock(change->data_dir, &lock);
+	if (error == NULL)
+		denial_forget_phase(change->data_dir);
 	if (error == NULL && change->mark != NULL)
 		(void)file_remove(change->mark);
 	/*

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "discod/config/denial.h"
 #include "discod/config/protections.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -34,6 +35,9 @@ restore_all(const struct config_record *last)
 	for (size_t i = 0; i < last->settings.n; i++)
 		strs_add(&empty, str_or(last->settings.item[i].file, ""));
 	protections_restore(&c, last, &empty, &p);
+	denial_carry(c.record, last, true);
+	values_text(c.values, KEY_SERVER, "true", "-server", &p);
+	denial_keep(&c, STEP_CLOSED, &p);
 	store_again(c.record);
 	strs_clear(&empty);
 	strs_clear(&p.line);
