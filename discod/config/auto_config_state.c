@@ -16,14 +16,12 @@
 #include "common/join/cloud_query.h"
 #include "discod/config/config_int.h"
 
-#define KEPT_MAX	(1u << 20)
-
 char *
 config_kept_path(const char *data_dir)
 {
 	char	*path;
 
-	xasprintf(&path, "%s/auto-config.json", data_dir);
+	xasprintf(&path, "%s/" KEPT_FILE, data_dir);
 	return path;
 }
 

@@ -14,6 +14,7 @@
 #include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
+#include "discod/config/own_files.h"
 
 /* Far above any real one; a device given by mistake must not fill memory. */
 #define CONFIG_FILE_MAX (16u << 20)
@@ -282,7 +283,7 @@ read_dir(struct sources *s, const char *dir, enum syntax syntax,
 		xasprintf(&path, "%s/%s", dir, list[i]->d_name);
 		if (list[i]->d_name[0] == '.')
 			read_hidden(s, path, syntax, warnings, p);
-		else
+		else if (!own_file(path))
 			read_entry(s, path, syntax, warnings, p);
 		free(path);
 		free(list[i]);
@@ -301,6 +302,9 @@ sources_read(struct sources *s, const struct strs *paths, enum syntax syntax,
 		const char *path = paths->item[i];
 		bool known = strmap_get(&piped, path) != NULL;
 
+		/* A shell's wildcard matches these too. */
+		if (own_file(path))
+			continue;
 		if (!known && stat(path, &st) == -1)
 			problem(p, NULL, "config: Open failed on %s: %s", path,
 			    strerror(errno));
