@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "discod/config/record.h"
 #include "tests/unit/discod_config_got.h"
@@ -20,6 +21,7 @@
 #define PARTS	"acl = [{ enabled = true, default_policy = \"deny\" }]\n" \
 		"acl = [{ down_policy = \"deny\" }]\n"
 #define BLOCK(path)	"http_config { block_endpoints = [\"" path "\"] }"
+#define LOG		"data/catalog/raft/log-1"
 #define FOUNDER		"-server -bootstrap-expect=1"
 
 static char		dir[64], err[4096];
@@ -47,11 +49,21 @@ put(const char *path, const char *text)
 	ck_assert_int_eq(file_write_unsynced(path, text, strlen(text), 0600), 0);
 }
 
+static void
+store_record(void)
+{
+	char *text = record_text(cfg.record);
+
+	ck_assert_ptr_null(strstr(text, SECRET));
+	put("data/" RECORD_FILE, text);
+	free(text);
+}
+
 /* Loads cfg, and leaves in the data directory what a start would. */
 static bool
 starts(const char *options)
 {
-	char	*line, *rest, *argv[32], *text;
+	char	*line, *rest, *argv[32];
 	int	 argc = 0;
 	bool	 ok;
 
@@ -66,10 +78,7 @@ starts(const char *options)
 	free(line);
 	if (!ok)
 		return false;
-	text = record_text(cfg.record);
-	ck_assert_ptr_null(strstr(text, SECRET));
-	put("data/" RECORD_FILE, text);
-	free(text);
+	store_record();
 	ck_assert_int_eq(path_make("data/dns", 0700), 0);
 	return true;
 }
@@ -87,6 +96,13 @@ denies(const struct config *c)
 	ck_assert_msg(starts(options) && !denies(&cfg), "%s", err)
 #define REFUSED(options, cause)	\
 	ck_assert_msg(!starts(options) && strstr(err, cause) != NULL, "%s", err)
+
+static void
+put_log(void)
+{
+	ck_assert_int_eq(path_make("data/catalog/raft", 0700), 0);
+	put(LOG, "");
+}
 
 static void
 reload(void)
@@ -329,6 +345,257 @@ START_TEST(a_pipe_is_read_once)
 }
 END_TEST
 
+/* ---- servers that have denied ---- */
+
+/* NULL deletes the file. */
+static const char *const omissions[] = {
+	NULL, "{}", "log_level = \"info\"", "acl {}", "acl { enabled = true }",
+	"acl { default_policy = \"deny\" }",
+	"acl { enabled = true default_policy = \"\" }",
+	"{ \"acl\": { \"enabled\": null, \"default_policy\": null } }"
+};
+
+static void
+put_or_delete(const char *path, const char *text)
+{
+	if (text != NULL)
+		put(path, text);
+	else
+		(void)unlink(path);
+}
+
+START_TEST(no_omission_opens_a_server)
+{
+	put("conf/acl.hcl", ACLS);
+	START_CLOSED("-server");
+	put_or_delete("conf/acl.hcl", omissions[_i]);
+	reload();
+	ck_assert(!strs_has(&cfg.need_restart, "acl.enabled") &&
+	    !strs_has(&cfg.need_restart, "acl.default_policy"));
+	for (int i = 0; i < 2; i++) {
+		START_CLOSED("-server");
+		ck_assert(any_line(&cfg.warnings, "goes on doing so"));
+		START_OPEN("");
+	}
+	START_OPEN(_i % 2 == 0 ? "-server -hcl acl{enabled=false}" :
+	    "-server -hcl acl{default_policy=\"allow\"}");
+	START_OPEN("-server");
+}
+END_TEST
+
+START_TEST(a_lost_block_gives_no_token_more_permissions)
+{
+	put("conf/acl.hcl", "primary_datacenter = \"other\" acl { enabled = true "
+	    "default_policy = \"deny\" enable_key_list_policy = true "
+	    "strict_isolation = true }");
+	START_CLOSED("-server");
+	put("conf/acl.hcl", "{}");
+	for (int i = 0; i < 2; i++) {
+		START_CLOSED("-server");
+		ck_assert(cfg.catalog.acl.key_list && cfg.catalog.acl.strict);
+		ck_assert_str_eq(v_str(cfg.values, KEY_PRIMARY_DC), "other");
+	}
+	put("conf/acl.hcl", ACLS);
+	START_CLOSED("-server");
+	ck_assert(!cfg.catalog.acl.key_list && !cfg.catalog.acl.strict);
+	ck_assert_ptr_null(v_str(cfg.values, KEY_PRIMARY_DC));
+}
+END_TEST
+
+#define SETTING(key, value) "{\"file\": \"/gone.hcl\", \"key\": \"acl." key \
+	"\", \"values\": [\"" value "\"]}"
+#define ENABLED		SETTING("enabled", "true")
+#define DENYING		SETTING("default_policy", "deny")
+
+/* Writes the record as version 1.2 does.  Both lists are the text of JSON. */
+static void
+put_old_record(const char *settings, const char *policy, const char *skipped)
+{
+	char *text;
+
+	xasprintf(&text, "{\"version\": 1, \"settings\": [%s], \"default_policy\": "
+	    "\"%s\", \"skipped\": [%s], \"last_acl_only\": [%s]}", settings, policy,
+	    skipped, skipped);
+	ck_assert_int_eq(path_make("data/dns", 0700), 0);
+	put("data/" RECORD_FILE, text);
+	free(text);
+}
+
+START_TEST(an_old_record_is_closed_only_with_acls)
+{
+	put_old_record(DENYING, "deny", "");
+	START_OPEN("-server");
+	put_old_record(ENABLED "," DENYING "," SETTING("enabled", "false"), "deny",
+	    "");
+	START_OPEN("-server");
+	/* This file was reloaded, but needed a restart. */
+	put_old_record(ENABLED "," DENYING, "allow", "");
+	START_OPEN("-server");
+	put_old_record(ENABLED "," DENYING, "deny", "");
+	START_OPEN("");
+	START_OPEN("-server");
+
+	put_old_record(ENABLED "," DENYING, "deny", "");
+	START_CLOSED("-server");
+	put_old_record(ENABLED "," DENYING, "deny", "");
+	put_log();
+	START_OPEN("");
+	START_CLOSED("-server");
+}
+END_TEST
+
+/* ---- equal files ---- */
+
+enum choice { UNSET, NO, YES };
+struct access { enum choice enabled, deny; };
+
+/* These are in the order of reading.  A repeated block gets its keys in parts. */
+static const char *const varied[] = {
+	"conf/.hidden.hcl", "conf/parts.hcl", "conf/usual.hcl", "named.conf"
+};
+#define VARIED	"\"conf/.hidden.hcl\", \"conf/parts.hcl\", \"named.conf\""
+
+/* Writes random files, and returns what they say.  None of them is empty. */
+static struct access
+vary_files(struct rng *rng)
+{
+	static const char *const enabled[] = {
+		"", "enabled = false", "enabled = true"
+	}, *const policy[] = {
+		"", "default_policy = \"allow\"", "default_policy = \"deny\""
+	};
+	static const enum choice odds[] = {
+		UNSET, UNSET, UNSET, UNSET, UNSET, NO, YES, YES
+	};
+	struct access	 said = { UNSET, UNSET };
+	char		*text;
+
+	for (size_t i = 0; i < NELEM(varied); i++) {
+		const struct access a = { odds[rng_next(rng) % NELEM(odds)],
+		    odds[rng_next(rng) % NELEM(odds)] };
+
+		xasprintf(&text, i == 1 ? "acl = [{%s}] acl = [{%s}] acl = [{}]" :
+		    "acl { %s %s }", enabled[a.enabled], policy[a.deny]);
+		put_or_delete(varied[i], a.enabled == UNSET && a.deny == UNSET &&
+		    i != NELEM(varied) - 1 ? NULL : text);
+		free(text);
+		said.enabled = a.enabled != UNSET ? a.enabled : said.enabled;
+		said.deny = a.deny != UNSET ? a.deny : said.deny;
+	}
+	return said;
+}
+
+/* Sometimes gives the host another past.  Returns whether it is closed then. */
+static bool
+vary_past(struct rng *rng, bool closed)
+{
+	const uint64_t past = rng_next(rng) % 16;
+
+	if (past > 4)
+		return closed;
+	(void)unlink("data/" RECORD_FILE);
+	(void)unlink(LOG);
+	(void)rmdir("data/dns");
+	(void)rmdir("data/serf");
+	if (past == 1 || past == 2)
+		ck_assert_int_eq(path_make(past == 1 ? "data/serf" : "data/dns",
+		    0700), 0);
+	else if (past == 3)
+		put_old_record(DENYING, "deny", VARIED);
+	else if (past == 4) {
+		put_old_record(ENABLED "," DENYING, "deny", VARIED);
+		put_log();
+	}
+	return past == 4;
+}
+
+START_TEST(access_depends_only_on_the_files_and_on_a_past_denial)
+{
+	struct rng	rng;
+	bool		closed = false;
+	unsigned	kept = 0;
+
+	rng_seed(&rng, 1 + (uint64_t)_i);
+	for (int step = 0; step < 150; step++) {
+		const bool	server = rng_next(&rng) % 4 != 0;
+		struct access	want = vary_files(&rng);
+
+		closed = vary_past(&rng, closed);
+		if (server && closed && want.enabled != NO && want.deny != NO) {
+			kept += want.enabled == UNSET || want.deny == UNSET;
+			want = (struct access){ YES, YES };
+		}
+		START(server ? "-config-file named.conf -server" :
+		    "-config-file named.conf");
+		for (int i = 0; i < 2; i++) {
+			ck_assert_msg(cfg.catalog.acl.enabled ==
+			    (want.enabled == YES) && cfg.catalog.acl.default_allow ==
+			    (want.deny != YES), "step %d", step);
+			(void)vary_files(&rng);
+			reload();
+			store_record();
+		}
+		if (server)
+			closed = want.enabled == YES && want.deny == YES;
+	}
+	ck_assert_uint_gt(kept, 0);
+}
+END_TEST
+
+/* ---- one directory for configuration and data ---- */
+
+static void
+put_own_files(void)
+{
+	static const char *const names[] = {
+		"data/node-id.a1B2c3", "data/mdb", "data/peers.json.stale",
+		"data/config-record.json.a1B2c3", "data/checkpoint-signature"
+	};
+
+	put_log();
+	for (size_t i = 0; i < NELEM(names); i++)
+		put(names[i], "no configuration");
+	put("data/auto-config.json", "{ \"Config\": {} }");
+	ck_assert_int_eq(symlink("catalog/acl-tokens.json",
+	    "data/acl-tokens.json"), 0);
+	ck_assert_int_eq(symlink("catalog/checks", "data/checks"), 0);
+}
+
+static const char *const shared_options[] = {
+	"-config-dir data", "-config-dir data -config-format hcl", "-config-dir .",
+	"-config-file data/acl.hcl -config-file data/" RECORD_FILE
+};
+
+START_TEST(the_agents_own_files_are_no_configuration)
+{
+	uint64_t stamp;
+
+	ck_assert_int_eq(mkdir("data", 0755), 0);
+	put("data/acl.hcl", ACLS);
+	put("acl.hcl", ACLS);
+	START_CLOSED(shared_options[_i]);
+	stamp = config_stamp(&cfg);
+	put_own_files();
+	reload();
+	START_CLOSED(shared_options[_i]);
+	ck_assert_uint_eq(cfg.warnings.n + cfg.unread.n, 0);
+	ck_assert_uint_eq(config_stamp(&cfg), stamp);
+	put("data/acl.hcl", "{}");
+	put("acl.hcl", "{}");
+	ck_assert_uint_ne(config_stamp(&cfg), stamp);
+}
+END_TEST
+
+START_TEST(an_operator_may_use_the_same_names)
+{
+	put("conf/acl-tokens.json", "{ \"acl\": { \"enabled\": true } }");
+	put("conf/auto-config.json", "{ \"acl\": { \"default_policy\": \"deny\" } }");
+	put("mdb", "node_name = \"mine\"");
+	START_CLOSED("-config-file mdb");
+	ck_assert_str_eq(cfg.agent.node_name, "mine");
+}
+END_TEST
+
 /* ---- templates ---- */
 
 START_TEST(an_empty_policy_keeps_its_last_value)
@@ -363,8 +630,7 @@ START_TEST(a_mistake_creates_no_cluster)
 	START("-server -bootstrap-expect=3");
 	ck_assert_ptr_nonnull(cfg.bootstrap_error);
 	START(FOUNDER " -hcl primary_datacenter=\"other\"");
-	ck_assert_int_eq(path_make("data/catalog/raft", 0700), 0);
-	put("data/catalog/raft/log-1", "");
+	put_log();
 	START(FOUNDER);
 	ck_assert_ptr_null(cfg.bootstrap_error);
 	ck_assert_ptr_null(cfg.catalog.acl.master);
@@ -388,6 +654,14 @@ START_TEST(deny_without_enabled_is_reported_on_a_server)
 	put("conf/a.hcl", "acl { default_policy = \"deny\" }");
 	START_OPEN("-server");
 	ck_assert(any_line(&cfg.warnings, "acl.enabled is not set"));
+	REFUSED(FOUNDER, "true for a cluster that denies, or to false");
+	REFUSED(FOUNDER " -hcl primary_datacenter=\"other\"", "cannot create");
+	ck_assert(!starts(FOUNDER " -secure") && err[0] == '\0');
+	START_OPEN("-server -bootstrap-expect=3");
+	ck_assert_ptr_nonnull(cfg.bootstrap_error);
+	put_log();
+	START_OPEN(FOUNDER);
+	ck_assert_ptr_null(cfg.bootstrap_error);
 	START("-server -hcl acl{enabled=false}");
 	ck_assert_uint_eq(cfg.warnings.n, 0);
 	START("");
@@ -415,6 +689,14 @@ main(void)
 	tcase_add_test(tc, only_what_consul_skipped_is_named);
 	tcase_add_test(tc, certificates_and_copies_are_no_configuration);
 	tcase_add_test(tc, a_pipe_is_read_once);
+	tcase_add_loop_test(tc, no_omission_opens_a_server, 0, NELEM(omissions));
+	tcase_add_test(tc, a_lost_block_gives_no_token_more_permissions);
+	tcase_add_test(tc, an_old_record_is_closed_only_with_acls);
+	tcase_add_loop_test(tc, access_depends_only_on_the_files_and_on_a_past_denial,
+	    0, 4);
+	tcase_add_loop_test(tc, the_agents_own_files_are_no_configuration, 0,
+	    NELEM(shared_options));
+	tcase_add_test(tc, an_operator_may_use_the_same_names);
 	tcase_add_test(tc, an_empty_policy_keeps_its_last_value);
 	tcase_add_loop_test(tc, a_mistake_creates_no_cluster, 0,
 	    NELEM(founding_mistakes));
