@@ -66,6 +66,23 @@ START_TEST(all_servers_close_a_client_and_a_live_one_opens_it)
 }
 END_TEST
 
+/* Every combination of three tags and a last decision is one number. */
+START_TEST(clients_of_equal_live_servers_decide_alike_whatever_their_past)
+{
+	for (unsigned n = 0; n < 256; n++) {
+		const unsigned		a = n & ALL, b = n >> 2 & ALL,
+					c = n >> 4 & ALL, last = n >> 6;
+		struct peer_table	lan = { 0 };
+
+		add_server(&lan, "a", (struct server_row){ MEMBER_ALIVE, a });
+		add_server(&lan, "b", (struct server_row){ MEMBER_ALIVE, b });
+		add_server(&lan, "c", (struct server_row){ MEMBER_LEFT, c });
+		ck_assert_uint_eq(servers_policy_decide(&lan, last), a & b);
+		peers_clear(&lan);
+	}
+}
+END_TEST
+
 START_TEST(the_tag_lists_what_a_server_denies)
 {
 	ck_assert_uint_eq(servers_policy_parse(NULL), NONE);
@@ -77,4 +94,5 @@ END_TEST
 
 UNIT_MAIN("catalogd_servers_policy",
     all_servers_close_a_client_and_a_live_one_opens_it,
+    clients_of_equal_live_servers_decide_alike_whatever_their_past,
     the_tag_lists_what_a_server_denies)
