@@ -211,6 +211,8 @@ follow_start(struct follow *f, uint64_t now)
 		memset(&s, 0, sizeof(s));
 		s.datacenter = follow_dc(f);
 		s.service_address = f->view->name;
+		/* Applies if it leaves an instance.  Consul ignores it. */
+		s.health_filter = HEALTH_FILTER_NOT_CRITICAL;
 		s.max_query_time = BLOCK_NS;
 		QUERY_LOOP_FILL(&f->loop, &s);
 		f->call = vs->ops.call("Catalog.ServiceNodes",

@@ -40,6 +40,7 @@ struct query {
 };
 
 #define RACK1		"'NodeMetaFilters':{'rack':'r1'}"
+#define REVERSE		"'ServiceAddress':'10.0.0.1','HealthFilterType':1"
 #define NODES		"Catalog.ListNodes", &dc_request_schema
 #define NAMES		"Catalog.ListServices", &dc_request_schema
 #define INSTANCES	"Catalog.ServiceNodes", &service_request_schema
@@ -58,6 +59,8 @@ static const struct query small[] = {
 	{ "Catalog.ServiceList", &dc_request_schema, "", NULL, true },
 	{ INSTANCES, "'ServiceAddress':'10.0.0.1'", NULL, true },
 	{ INSTANCES, "'ServiceAddress':'10.9.9.9'", NULL, true },
+	/* Any check of a shared address wakes this one. */
+	{ INSTANCES, REVERSE, NULL, false },
 	{ INSTANCES, "'ServiceName':'db'", NULL, true },
 	{ INSTANCES, "'ServiceName':'web','TagFilter':true,'ServiceTag':'B'",
 	    "'ServiceName':'web','Filter':'b in ServiceTags'", true },
@@ -941,6 +944,42 @@ END_TEST
 #define N1_ID	"abcdef01-0000-4000-8000-000000000001"
 #define N1	"{'Node':'n1','Address':'10.0.0.1','ID':'" N1_ID "'}"
 
+static bool
+has_text(const struct watcher *w, const char *text)
+{
+	return memmem(w->known.body.p, w->known.body.len, text,
+	    strlen(text)) != NULL;
+}
+
+START_TEST(health_matters_to_a_reverse_lookup_only_if_the_address_is_shared)
+{
+	static const struct query reverse = { INSTANCES, REVERSE, NULL, false };
+	struct watcher w[2];
+	struct stage t;
+
+	stage_setup(&t, "");
+	set_policy(&t, 1, READ_ALL " service \\'beta\\' { policy = \\'deny\\' }",
+	    "");
+	set_token(&t, 1, 1, 1, "");
+	REGISTER(&t, N1);
+	set_service(&t, "n1", "s1", "alpha", "'Port':1");
+	for (unsigned i = 0; i < NELEM(w); i++)
+		watcher_init(&t, &w[i], &reverse, i);
+	set_check(&t, "n1", "c1", "s1", "critical");
+	ck_assert_uint_eq(count_woken(&t, w, NELEM(w)), 0);
+	set_service(&t, "n1", "s2", "beta", "'Port':2");
+	ck_assert_uint_eq(count_woken(&t, w, NELEM(w)), NELEM(w));
+	ck_assert(has_text(&w[0], "beta") && !has_text(&w[0], "alpha"));
+	/* This token cannot see the live one. */
+	ck_assert(!has_text(&w[1], "beta") && has_text(&w[1], "alpha"));
+	set_check(&t, "n1", "c2", "s2", "critical");
+	ck_assert_uint_eq(count_woken(&t, w, NELEM(w)), NELEM(w));
+	ck_assert(has_text(&w[0], "beta") && has_text(&w[0], "alpha"));
+	watchers_clear(w, NELEM(w));
+	stage_clear(&t);
+}
+END_TEST
+
 static void
 miss_removal_of_node(const struct query *node)
 {
@@ -993,4 +1032,5 @@ UNIT_MAIN("catalogd_wake",
     token_with_more_links_than_watches_follows_each_of_them,
     node_and_management_tokens_are_found_without_a_scan,
     reload_that_changes_permissions_ends_a_blocked_call,
+    health_matters_to_a_reverse_lookup_only_if_the_address_is_shared,
     node_removed_between_two_calls_ends_only_the_next)

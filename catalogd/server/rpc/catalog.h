@@ -53,6 +53,8 @@ void instances_each(const struct store *, const struct service_request *,
 /* Makes a blocking query depend on them, with or without their checks. */
 void depends_on_instances(const struct store *, const struct service_request *,
     bool checks, struct depends *);
+/* Returns true if a stored instance passes that HEALTH_FILTER_*. */
+bool instance_is_healthy(const struct node_service *, int64_t filter);
 /* Sorts stored instances by service, node and ID. */
 void instances_sort(struct instances *);
 

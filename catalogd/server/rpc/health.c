@@ -78,8 +78,8 @@ filter_check(const struct node *n, const struct health_check *c, void *arg)
 }
 
 /* Clients of Consul 1.19 and later leave this filter to the server. */
-static bool
-healthy_enough(const struct node_service *s, int64_t filter)
+bool
+instance_is_healthy(const struct node_service *s, int64_t filter)
 {
 	struct health_filter f = { filter == HEALTH_FILTER_PASSING, false };
 
@@ -107,7 +107,7 @@ wanted(const struct health_arg *x, const struct node *n,
 		return false;
 	return tags_match(&s->tags, req) &&
 	    node_meta_matches(n, &req->node_meta_filters) &&
-	    healthy_enough(s, req->health_filter);
+	    instance_is_healthy(s, req->health_filter);
 }
 
 static bool
