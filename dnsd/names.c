@@ -714,7 +714,7 @@ names_new(const struct names_ops *ops, void *arg, uint64_t seed)
 	RB_INIT(&ns->reused.tree);
 	ns->max = DNS_VIEWS_SERVER;
 	ns->linked = true;
-	ns->stale_ms = UINT64_MAX;
+	ns->stale_ms = ns->max_leaderless_ms = UINT64_MAX;
 	TAILQ_INIT(&ns->age);
 	ns->turn = xcalloc(1, sizeof(*ns->turn));
 	TAILQ_INIT(&ns->turn->parked);

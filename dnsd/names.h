@@ -158,6 +158,13 @@ void names_unlinked(struct names *, uint64_t now);
 
 /* How long a view serves that is not confirmed.  At first: for ever. */
 void names_stale(struct names *, uint64_t ms);
+/* Sets how long queries are answered without a leader.  At first: for ever. */
+void names_limit_leaderless(struct names *, uint64_t ms);
+/* Records whether the datacenter is without a leader. */
+void names_set_leaderless(struct names *, bool, uint64_t now);
+/* As names_find(), but FOUND_FAIL for a local name beyond that limit. */
+enum found names_find_for_query(struct names *, enum view_kind,
+    const char *name, size_t len, uint64_t now, const struct view **);
 /*
  * Adds a view that was confirmed age_ms ago, and takes it.  The views that are
  * added first are dropped last.

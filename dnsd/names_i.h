@@ -65,6 +65,9 @@ struct names {
 	size_t			  nlisted, nparked;
 	size_t			  ntemplates;	/* "prefix*" in the list */
 	uint64_t		  stale_ms;	/* a view serves unconfirmed */
+	uint64_t		  max_leaderless_ms;
+	uint64_t		  leaderless_since;
+	bool			  leaderless;
 	size_t			  raw_bytes;	/* of views that may be kept */
 	bool			  linked;	/* catalogd is there */
 	bool			  changed;	/* a view may be unsaved */

@@ -9,6 +9,7 @@
  * first corrects it by what gossip knows.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "dnsd/names_i.h"
 
@@ -207,6 +208,32 @@ void
 names_stale(struct names *ns, uint64_t ms)
 {
 	ns->stale_ms = ms;
+}
+
+void
+names_limit_leaderless(struct names *ns, uint64_t ms)
+{
+	ns->max_leaderless_ms = ms;
+}
+
+void
+names_set_leaderless(struct names *ns, bool leaderless, uint64_t now)
+{
+	if (!ns->leaderless)
+		ns->leaderless_since = now;
+	ns->leaderless = leaderless;
+}
+
+/* A server without a leader keeps confirming views, so they never grow old. */
+enum found
+names_find_for_query(struct names *ns, enum view_kind kind, const char *name,
+    size_t len, uint64_t now, const struct view **v)
+{
+	/* In "web dc2" another datacenter follows the space. */
+	if (ns->leaderless && now - ns->leaderless_since >= ns->max_leaderless_ms &&
+	    kind != VIEW_OUTSIDE && memchr(name, ' ', len) == NULL)
+		return FOUND_FAIL;
+	return names_find(ns, kind, name, len, now, v);
 }
 
 void

@@ -417,6 +417,10 @@ shown(enum key key, const struct values *vs, const struct config *c)
 	if ((key == KEY_VERIFY_IN_HTTPS || key == KEY_VERIFY_IN_RPC) &&
 	    v_bool(vs, KEY_VERIFY_IN))
 		return v_set(vs, key);
+	/* In a file, its default would override the other two. */
+	if (key == KEY_DNS_SERVE_STALE &&
+	    (v_set(vs, KEY_DNS_STALE) || v_set(vs, KEY_DNS_MAX_STALE)))
+		return v_set(vs, key);
 	switch (k->type) {
 	case T_STR:
 		return effective(key, c) != NULL || k->def != NULL ||

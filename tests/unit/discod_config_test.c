@@ -48,6 +48,40 @@ START_TEST(defaults_are_consuls)
 }
 END_TEST
 
+START_TEST(consuls_stale_keys_limit_dns_unless_serve_stale_is_set)
+{
+	static const int64_t day = 86400 * NS_PER_S;
+	static const struct {
+		const char	*keys;
+		int64_t		 stale, leaderless;
+	} cases[] = {
+		{ "", day, INT64_MAX },
+		{ "\"allow_stale\": false", 0, 0 },
+		{ "\"max_stale\": \"5s\"", 5 * NS_PER_S, 5 * NS_PER_S },
+		{ "\"max_stale\": \"48h\"", day, 2 * day },
+		{ "\"allow_stale\": false, \"serve_stale\": \"24h\"", day,
+		    INT64_MAX }
+	};
+	struct got g, again;
+	char *text;
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		xasprintf(&text, "{" BASE ", \"dns_config\": {%s}}",
+		    cases[i].keys);
+		build_ok(&g, text);
+		ck_assert_int_eq(g.c.dns.serve_stale, cases[i].stale);
+		ck_assert_int_eq(g.c.dns.max_leaderless, cases[i].leaderless);
+		ck_assert_int_eq(g.c.catalog.serve_stale, day);
+		free(text);
+		build_ok(&again, text = config_show(&g.v, &g.c));
+		ck_assert(schema_equal(&conf_dns_schema, &g.c.dns, &again.c.dns));
+		got_clear(&again);
+		got_clear(&g);
+		free(text);
+	}
+}
+END_TEST
+
 START_TEST(a_server_listens_for_rpc_and_stays_on_sigterm)
 {
 	struct got g;
@@ -706,6 +740,7 @@ UNIT_MAIN("discod_config",
     addresses_may_be_several_templates_and_sockets,
     the_web_page_is_where_the_path_says,
     ports_can_be_switched_off,
+    consuls_stale_keys_limit_dns_unless_serve_stale_is_set,
     an_ordinary_user_keeps_to_its_own_directories,
     servers_alone_keep_the_history,
     a_log_file_names_the_directory_of_all_logs,
