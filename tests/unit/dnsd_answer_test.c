@@ -234,13 +234,15 @@ omissions(struct world *w, const char *name, uint16_t type, bool udp,
 START_TEST(only_glibc_loses_a_light_instance)
 {
 	static const int	weights[] = { 45, 45, 10 };
+	static const uint16_t	sizes[] = { 0, 1200, 65488, 65508 };
 	static const char	web[] = "web.service.consul";
 	struct world		w;
 
 	setup_caller(&w, VIEW_SERVICE, weights);
-	for (uint16_t size = 0; size <= 1200; size += 1200)
+	for (size_t k = 0; k < NELEM(sizes); k++)
 		ck_assert_int_le(abs((int)omissions(&w, web, DNS_T_A, true,
-		    size) - 900), 40);
+		    sizes[k]) - 900), 40);
+	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, true, 65535), 0);
 	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, true, 512), 0);
 	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, true, 1232), 0);
 	ck_assert_uint_eq(omissions(&w, web, DNS_T_A, false, 0), 0);
@@ -287,7 +289,7 @@ END_TEST
 
 /* Returns the sum of the weights in the SRV records of two instances. */
 static unsigned
-srv_weights(const char *name, int first, int second)
+srv_weights_by(const char *name, int first, int second, bool udp, uint16_t size)
 {
 	struct world	w;
 	struct dns_walk	walk;
@@ -308,7 +310,7 @@ srv_weights(const char *name, int first, int second)
 	}
 	w.view = view_new(&m, &w.conf.zone);
 	schema_clear(&msg_view_schema, &m);
-	ask(&w, name, DNS_T_SRV);
+	ask_by(&w, name, DNS_T_SRV, udp, size);
 	ck_assert_uint_eq(records(&w, DNS_T_SRV), 2);
 	ck_assert_int_eq(dns_walk_start(&walk, w.out, w.len), 0);
 	while (dns_walk_next(&walk, &rr))
@@ -318,6 +320,72 @@ srv_weights(const char *name, int first, int second)
 	return sum;
 }
 
+/* The same for HAProxy. */
+static unsigned
+srv_weights(const char *name, int first, int second)
+{
+	return srv_weights_by(name, first, second, true, 8192);
+}
+
+START_TEST(srv_weights_are_scaled_only_for_haproxy)
+{
+	static const struct {
+		uint16_t	size;
+		unsigned	factor;
+	} cases[] = {
+		{ 0, 1 }, { 1200, 1 }, { 4096, 1 }, { 8191, 1 }, { 8192, 256 },
+		{ 65488, 1 }, { 65508, 1 }, { 65535, 256 }
+	};
+
+	for (size_t k = 0; k < 2 * NELEM(cases); k++)
+		ck_assert_uint_eq(srv_weights_by("_web._tcp.service.consul", 9,
+		    1, k % 2 == 0, cases[k / 2].size), 10 * cases[k / 2].factor);
+}
+END_TEST
+
+/* Two nodes have both families, and the second has two instances. */
+static void
+dual_stack_instances(struct world *w)
+{
+	struct msg_view	m = { .kind = VIEW_SERVICE };
+
+	for (int port = 1; port <= 3; port++) {
+		struct view_entry *e = VEC_ADD(&m.entries);
+
+		str_set(&e->node, port == 1 ? "a" : "b");
+		str_set(&e->address, port == 1 ? "10.0.0.1" : "10.0.0.2");
+		strmap_put(&e->node_tagged, "lan_ipv6",
+		    port == 1 ? "fd00::1" : "fd00::2");
+		e->port = port;
+	}
+	w->view = view_new(&m, &w->conf.zone);
+	schema_clear(&msg_view_schema, &m);
+}
+
+START_TEST(a_target_has_both_addresses_but_none_for_haproxy)
+{
+	static const char	web[] = "_web._tcp.service.consul";
+	struct world		w;
+
+	setup(&w, false);
+	dual_stack_instances(&w);
+	ask_sized(&w, web, DNS_T_SRV, 8192);
+	ck_assert_uint_eq(records(&w, DNS_T_SRV), 3);
+	ck_assert_uint_eq(records(&w, DNS_T_A) + records(&w, DNS_T_AAAA), 0);
+	ask_sized(&w, web, DNS_T_SRV, 1232);
+	ck_assert_uint_eq(records(&w, DNS_T_A), 2);
+	ck_assert_uint_eq(records(&w, DNS_T_AAAA), 2);
+	/* A second address displaces neither an instance nor a first address. */
+	w.answerer.udp_max = w.len - 2 * (2 + 10 + 16);
+	ask_sized(&w, web, DNS_T_SRV, 1232);
+	ck_assert_uint_eq(records(&w, DNS_T_SRV), 3);
+	ck_assert_uint_eq(records(&w, DNS_T_A), 2);
+	ck_assert_uint_eq(records(&w, DNS_T_AAAA), 0);
+	ck_assert_uint_eq(dns_get16(w.out + 2) & DNS_TC, 0);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(srv_weights_are_scaled_in_the_form_of_rfc_2782)
 {
 	static const char	web[] = "_web._tcp.service.consul";
@@ -326,8 +394,11 @@ START_TEST(srv_weights_are_scaled_in_the_form_of_rfc_2782)
 	ck_assert_uint_eq(srv_weights(web, 1, 0), 1);
 	ck_assert_uint_eq(srv_weights(web, 2, 2), 4 * 256);
 	ck_assert_uint_eq(srv_weights(web, 255, 1), 256 * 256);
-	ck_assert_uint_eq(srv_weights(web, 256, 1), 257 * 255);
-	ck_assert_uint_eq(srv_weights(web, 11520, 2560), 14080 * 5);
+	ck_assert_uint_eq(srv_weights(web, 257, 1), 258 * 255);
+	ck_assert_uint_eq(srv_weights(web, 500, 10), 510 * 131);
+	ck_assert_uint_eq(srv_weights(web, 512, 10), 522 * 127);
+	ck_assert_uint_eq(srv_weights(web, 256, 1), 257);
+	ck_assert_uint_eq(srv_weights(web, 11520, 2560), 14080);
 	ck_assert_uint_eq(srv_weights(web, 65535, 1), 65536);
 	ck_assert_uint_eq(srv_weights("_web._tcp.consul", 9, 1), 2560);
 	ck_assert_uint_eq(srv_weights("_pq._tcp.query.consul", 9, 1), 2560);
@@ -736,6 +807,8 @@ UNIT_MAIN("dnsd_answer",
     only_glibc_loses_a_light_instance,
     light_instances_have_a_third_of_the_top_and_a_quarter_of_the_sum,
     a_prepared_query_omits_a_light_instance_unless_it_has_an_order,
+    srv_weights_are_scaled_only_for_haproxy,
+    a_target_has_both_addresses_but_none_for_haproxy,
     srv_weights_are_scaled_in_the_form_of_rfc_2782,
     order_of_a_prepared_query_is_kept_if_it_means_something,
     an_ipv4_address_may_be_written_as_ipv6,

@@ -283,7 +283,7 @@ srv_weight(const char *name)
 	return weight;
 }
 
-START_TEST(weights_are_scaled_as_in_answers)
+START_TEST(weights_are_never_scaled)
 {
 	struct zone_part	p = { 0 };
 	struct view		*v = service("10.0.0.9");
@@ -292,8 +292,8 @@ START_TEST(weights_are_scaled_as_in_answers)
 	zone_add_view(z, &p, &conf, v, "web", only_db, NULL);
 	zone_commit(z, 1);
 	ck_assert_uint_eq(srv_weight("web.service.consul"), 45);
-	ck_assert_uint_eq(srv_weight("_web._tcp.service.consul"), 45 * 256);
-	ck_assert_uint_eq(srv_weight("_web._blue.service.consul"), 45 * 256);
+	ck_assert_uint_eq(srv_weight("_web._tcp.service.consul"), 45);
+	ck_assert_uint_eq(srv_weight("_web._blue.service.consul"), 45);
 	zone_drop(z, &p);
 	view_free(v);
 }
@@ -387,7 +387,7 @@ main(void)
 	tcase_add_test(c, chosen_records_do_not_share_a_bucket);
 	tcase_add_test(c, records_stay_while_they_are_read);
 	tcase_add_test(c, a_service_is_there_under_each_of_its_names);
-	tcase_add_test(c, weights_are_scaled_as_in_answers);
+	tcase_add_test(c, weights_are_never_scaled);
 	tcase_add_test(c, a_service_cannot_appear_under_the_names_of_another);
 	tcase_add_test(c, a_name_as_address_stands_alone);
 	tcase_add_test(c, no_name_becomes_a_wildcard);
