@@ -3,7 +3,6 @@
  * and removes it once the servers have the result.  Only ordinary methods of
  * the catalog are used, so a request is also taken from downgraded servers.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -13,17 +12,21 @@
 #include "catalogd/agent/remove.h"
 #include "catalogd/agent/touch.h"
 #include "catalogd/catalogd_maintenance.h"
+#include "catalogd/maintenance_changes.h"
+#include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/types/kv_session.h"
 #include "common/types/maintenance.h"
 
 #define CALL_MS		30000
 #define READ_GAP_MS	100	/* Any member of the pool can send events. */
-#define CHANGES_MAX	1024
+#define WAIT_POLL_MS	250
+#define WAIT_SLACK_MS	60000	/* The caller has given up by then. */
 
 enum step {
 	STEP_NEW,
 	STEP_POSTPONED,		/* The next read makes it new again. */
+	STEP_WAITING,		/* It is a wait, and polls the checks. */
 	STEP_APPLYING,
 	STEP_APPLIED,		/* It waits for anti-entropy. */
 	STEP_REMOVED		/* The call that removes it was sent. */
@@ -38,6 +41,8 @@ struct maint_request {
 	struct maintenance_notes notes;
 	enum step		 step;
 	bool			 obsolete;	/* It must have no effect. */
+	bool			 is_wait;
+	uint64_t		 began_ms, polled_ms;	/* of a wait */
 	bool			 listed;	/* in the latest response */
 	struct agent_wait	*wait;
 	struct route_call	*removal;
@@ -49,8 +54,7 @@ struct maint_requests {
 	uint64_t		 read_at;	/* the earliest next one */
 	bool			 wanted;	/* A read is due. */
 	bool			 failed;	/* The last one has failed. */
-	/* The wall times of local changes since that read, by service ID. */
-	struct strmap		 changes;
+	struct maintenance_changes changes;	/* since that read */
 };
 
 static void
@@ -76,7 +80,9 @@ request_new(struct catalogd *c, const struct health_check *row)
 
 	q->catalogd = c;
 	schema_copy(&health_check_schema, &q->row, row);
-	q->service_id = maintenance_request_target(q->row.check_id);
+	q->service_id = maintenance_wait_target(q->row.check_id);
+	if (!(q->is_wait = q->service_id != NULL))
+		q->service_id = maintenance_request_target(q->row.check_id);
 	q->check_id = maintenance_check_id(q->service_id);
 	q->obsolete = !maintenance_notes_parse(row->notes, &q->notes) ||
 	    q->notes.lasts_ns < 0 || q->notes.lasts_ns > MAINTENANCE_MAX_NS ||
@@ -91,7 +97,6 @@ note_row(struct catalogd *c, const struct health_check *row)
 {
 	struct maint_requests	*all = c->maint_requests;
 	struct maint_request	*q;
-	const char		*changed;
 
 	TAILQ_FOREACH(q, &all->list, entry)
 		if (str_equal(q->row.check_id, row->check_id) &&
@@ -105,9 +110,8 @@ note_row(struct catalogd *c, const struct health_check *row)
 		q->step = STEP_NEW;
 	else if (q->step == STEP_REMOVED && q->removal == NULL)
 		q->step = STEP_APPLIED;
-	changed = strmap_get(&all->changes, q->service_id);
-	q->obsolete |= changed != NULL &&
-	    strtoll(changed, NULL, 10) > gotime_ns(&q->notes.time);
+	q->obsolete |= !q->is_wait && maintenance_changes_time(&all->changes,
+	    q->service_id) > gotime_ns(&q->notes.time);
 }
 
 static void
@@ -132,7 +136,8 @@ on_read(enum call_status status, const char *error, const uint8_t *body,
 	for (size_t i = 0; i < rows.checks.n; i++) {
 		row = &rows.checks.item[i];
 		if (str_empty(row->service_id) &&
-		    maintenance_request_target(row->check_id) != NULL)
+		    (maintenance_request_target(row->check_id) != NULL ||
+		    maintenance_wait_target(row->check_id) != NULL))
 			note_row(c, row);
 	}
 	schema_clear(&indexed_health_checks_schema, &rows);
@@ -142,7 +147,7 @@ on_read(enum call_status status, const char *error, const uint8_t *body,
 		else
 			request_free(q);
 	if (!all->wanted)
-		strmap_clear(&all->changes);
+		maintenance_changes_clear(&all->changes);
 }
 
 static void
@@ -181,13 +186,9 @@ on_applied(enum call_status status, const char *error, const uint8_t *body,
 }
 
 static void
-apply(struct maint_request *q, int64_t lasts_ns, uint64_t now)
+call_agent(struct maint_request *q, const char *method, struct schema *schema,
+    const void *request, call_fn *fn, uint64_t now)
 {
-	struct agent_maintenance m = {
-		.service_id = (char *)(uintptr_t)q->service_id,
-		.enable = q->notes.enable, .reason = q->notes.reason,
-		.lasts = lasts_ns, .requested = true
-	};
 	const struct agent_caller caller = {
 		.acl = acl_new_manager(""), .secret = "", .shown = "",
 		.admin = true, .by = q->notes.by
@@ -195,12 +196,25 @@ apply(struct maint_request *q, int64_t lasts_ns, uint64_t now)
 	struct wbuf		 body;
 
 	wb_init(&body, 0);
-	schema_encode_lean(&agent_maintenance_schema, &m, &body);
-	q->step = STEP_APPLYING;
-	q->wait = agent_api_call(q->catalogd->api, "Agent.Maintenance", body.p,
-	    body.len, &caller, now, on_applied, q);
+	schema_encode_lean(schema, request, &body);
+	q->wait = agent_api_call(q->catalogd->api, method, body.p, body.len,
+	    &caller, now, fn, q);
 	wb_free(&body);
 	acl_drop(caller.acl);
+}
+
+static void
+apply(struct maint_request *q, int64_t lasts_ns, uint64_t now)
+{
+	const struct agent_maintenance m = {
+		.service_id = (char *)(uintptr_t)q->service_id,
+		.enable = q->notes.enable, .reason = q->notes.reason,
+		.lasts = lasts_ns, .requested = true
+	};
+
+	q->step = STEP_APPLYING;
+	call_agent(q, "Agent.Maintenance", &agent_maintenance_schema, &m,
+	    on_applied, now);
 }
 
 /* Anti-entropy has left the leader's maintenance check alone until now. */
@@ -227,6 +241,11 @@ take(struct maint_request *q, uint64_t now)
 	int64_t		 age_ns;
 
 	q->step = STEP_APPLIED;
+	if (q->is_wait) {
+		q->began_ms = q->polled_ms = now;
+		q->step = q->obsolete ? STEP_APPLIED : STEP_WAITING;
+		return;
+	}
 	if (*q->service_id != '\0' &&
 	    agent_service_find(a, q->service_id) == NULL) {
 		if (agent_containers_awaits(a, q->service_id))
@@ -245,6 +264,65 @@ take(struct maint_request *q, uint64_t now)
 	apply(q, lasts_ns, now);
 }
 
+/* ---- waiting for new results ---- */
+
+/* The caller of a wait also reads the catalog, so that must have the result. */
+static bool
+is_ready(const struct maint_request *q, const struct agent_check_run *run)
+{
+	const struct local_check *c = agent_check_find(q->catalogd->agent,
+	    run->id);
+
+	if (*q->service_id != '\0' && !str_equal(run->service_id, q->service_id))
+		return true;
+	return c != NULL && (c->in_sync ||
+	    maintenance_check_target(run->id) != NULL) &&
+	    maintenance_wait_obstacle(run, (int64_t)(q->polled_ms -
+	    q->began_ms) * NS_PER_MS) == NULL;
+}
+
+static void
+on_runs(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct maint_request	*q = arg;
+	struct agent_check_runs	 runs;
+	bool			 ready = true;
+
+	q->wait = NULL;
+	catalogd_wake(q->catalogd);
+	if (status != CALL_OK || schema_decode_all(&agent_check_runs_schema,
+	    body, len, &runs, &error) == -1)
+		return;
+	for (size_t i = 0; ready && i < runs.checks.n; i++)
+		ready = is_ready(q, &runs.checks.item[i]);
+	if (ready)
+		q->step = STEP_APPLIED;
+	schema_clear(&agent_check_runs_schema, &runs);
+}
+
+/* Returns when to call it again, or AGENT_NEVER. */
+static uint64_t
+poll_checks(struct maint_request *q, uint64_t now)
+{
+	const struct agent_id	all = { 0 };
+
+	if (q->wait != NULL)
+		return AGENT_NEVER;
+	if (now - q->began_ms >
+	    (uint64_t)(q->notes.lasts_ns / NS_PER_MS) + WAIT_SLACK_MS)
+		q->step = STEP_APPLIED;
+	else if (now >= q->polled_ms + WAIT_POLL_MS) {
+		q->polled_ms = now;
+		if (*q->service_id == '\0' ||
+		    agent_service_find(q->catalogd->agent, q->service_id) != NULL)
+			call_agent(q, "Agent.CheckRuns", &agent_id_schema, &all,
+			    on_runs, now);
+	}
+	return q->step == STEP_WAITING ? q->polled_ms + WAIT_POLL_MS :
+	    AGENT_NEVER;
+}
+
 /* ---- confirming ---- */
 
 static bool
@@ -253,7 +331,7 @@ is_synced(const struct maint_request *q)
 	const struct local_check *c = agent_check_any(q->catalogd->agent,
 	    q->check_id);
 
-	return c == NULL || (c->in_sync && c->untold.why == NULL);
+	return q->is_wait || c == NULL || (c->in_sync && c->untold.why == NULL);
 }
 
 /*
@@ -301,24 +379,31 @@ maint_requests_run(struct catalogd *c, uint64_t now)
 {
 	struct maint_requests	*all = c->maint_requests;
 	struct maint_request	*q;
-	bool			 applying = false;
+	uint64_t		 at = AGENT_NEVER, next;
+	bool			 applying = false, overruling = false;
 
 	if (c->leaving)
 		return AGENT_NEVER;
 	TAILQ_FOREACH(q, &all->list, entry) {
 		if (q->step == STEP_NEW)
 			take(q, now);
+		if (q->step == STEP_WAITING && (next = poll_checks(q, now)) < at)
+			at = next;
 		if (q->step == STEP_APPLIED && is_synced(q))
 			confirm(q);
 		applying |= q->step == STEP_APPLYING;
+		overruling |= q->obsolete &&
+		    (q->step != STEP_REMOVED || q->removal != NULL);
 	}
+	if (!overruling)
+		maintenance_changes_tidy(&all->changes);
 	/* A newer request must not overtake one that waits for the disk. */
 	if (!all->wanted || all->read != NULL || applying)
-		return AGENT_NEVER;
+		return at;
 	if (now < all->read_at)
-		return all->read_at;
+		return all->read_at < at ? all->read_at : at;
 	read_requests(c, now);
-	return AGENT_NEVER;
+	return at;
 }
 
 /* ---- signs of a request ---- */
@@ -357,12 +442,9 @@ void
 maint_requests_overrule(const char *service_id, void *arg)
 {
 	struct catalogd	*c = arg;
-	struct strmap	*changes = &c->maint_requests->changes;
-	char		 now[24];
 
-	(void)snprintf(now, sizeof(now), "%lld", (long long)ev_wall_ns());
-	if (changes->n < CHANGES_MAX || strmap_get(changes, service_id) != NULL)
-		strmap_put(changes, service_id, now);
+	maintenance_changes_add(&c->maint_requests->changes, service_id,
+	    ev_wall_ns());
 	want_read(c);
 }
 
@@ -371,6 +453,9 @@ maint_requests_start(struct catalogd *c)
 {
 	c->maint_requests = xcalloc(1, sizeof(*c->maint_requests));
 	TAILQ_INIT(&c->maint_requests->list);
+	c->maint_requests->wanted = maintenance_changes_open(
+	    &c->maint_requests->changes, child_dir(c->child),
+	    child_writer(c->child));
 }
 
 void
@@ -385,7 +470,7 @@ maint_requests_stop(struct catalogd *c)
 		request_free(q);
 	if (all->read != NULL)
 		route_cancel(all->read, c->route);
-	strmap_clear(&all->changes);
+	maintenance_changes_close(&all->changes);
 	free(all);
 	c->maint_requests = NULL;
 }

@@ -501,7 +501,7 @@ ep_agent_check_update(struct request *r)
 
 /* ?enable= and ?reason=, and disco's own ?for=10m and ?restart; -1: replied. */
 static int
-maintenance_params(struct request *r, struct agent_maintenance *q)
+maintenance_params(struct request *r, bool remote, struct agent_maintenance *q)
 {
 	const char	*enable = params_get(&r->params, "enable");
 	const char	*lasts = params_get(&r->params, "for");
@@ -512,7 +512,7 @@ maintenance_params(struct request *r, struct agent_maintenance *q)
 		return -1;
 	}
 	/* An older agent refuses this value, but would ignore a parameter. */
-	q->until_healthy = restart && q->service_id != NULL &&
+	q->until_healthy = (remote || (restart && q->service_id != NULL)) &&
 	    strcmp(enable, "until-healthy") == 0;
 	if (!q->until_healthy && bool_parse(enable, &q->enable) == -1) {
 		reply_text(r, 400, "Invalid value for enable: \"%s\"", enable);
@@ -534,7 +534,7 @@ ep_agent_maintenance(struct request *r)
 {
 	struct agent_maintenance	q = { 0 };
 
-	if (maintenance_params(r, &q) == 0)
+	if (maintenance_params(r, false, &q) == 0)
 		ask_catalogd(r, "Agent.Maintenance", &agent_maintenance_schema,
 		    &q, done_empty);
 	schema_clear(&agent_maintenance_schema, &q);
@@ -550,7 +550,7 @@ ep_agent_service_maintenance(struct request *r)
 		return;
 	}
 	str_set(&q.service_id, r->tail);
-	if (maintenance_params(r, &q) == 0)
+	if (maintenance_params(r, false, &q) == 0)
 		ask_catalogd(r, "Agent.Maintenance", &agent_maintenance_schema,
 		    &q, done_empty);
 	schema_clear(&agent_maintenance_schema, &q);
@@ -572,7 +572,7 @@ ep_disco_maintenance(struct request *r)
 	str_set(&q.node, r->tail);
 	str_set(&q.change.service_id, service);
 	str_set(&q.cause.by, r->asker.user);
-	if (maintenance_params(r, &q.change) == 0)
+	if (maintenance_params(r, true, &q.change) == 0)
 		ask_catalogd(r, "Disco.Maintenance", &maintenance_call_schema,
 		    &q, done_empty);
 	schema_clear(&maintenance_call_schema, &q);

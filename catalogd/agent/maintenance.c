@@ -33,8 +33,8 @@ is_restart(const char *reason)
 }
 
 /*
- * Starts maintenance mode. If it is already on, only its end can change, unless
- * a restart has begun it.
+ * Starts maintenance mode.  If it is already on, the request sets only its end,
+ * which may be never, unless a restart has begun it.
  */
 static void
 maintenance_on(struct agent *a, struct local_service *s, const char *id,
@@ -50,9 +50,11 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	if ((c = agent_check_find(a, id)) != NULL && !is_restart(c->chk.notes)) {
 		extended = *c;
 		extended.until = until;
-		if (lasts > 0 && a->staging)
+		if (until == c->until)
+			return;
+		if (a->staging)
 			a->ops.stage_check(id, &extended, a->ops.arg);
-		else if (lasts > 0)
+		else
 			agent_maintenance_until(a, c, until);
 		return;
 	}

@@ -302,6 +302,7 @@ check_id_reserved_for(const char *id)
 	return strcasecmp(id, SERF_HEALTH) == 0 ||
 	    strcasecmp(id, EXTERNAL_NODE_HEALTH) == 0 ||
 	    strcasecmp(id, NODE_MAINTENANCE) == 0 ||
+	    strncasecmp(id, MAINTENANCE_WAIT, strlen(MAINTENANCE_WAIT)) == 0 ||
 	    strncasecmp(id, MAINTENANCE_REQUEST,
 	    strlen(MAINTENANCE_REQUEST)) == 0 ? "" : NULL;
 }

@@ -32,6 +32,15 @@ maintenance_request_id(const char *service_id)
 	return id;
 }
 
+char *
+maintenance_wait_id(const char *service_id)
+{
+	char	*id;
+
+	xasprintf(&id, MAINTENANCE_WAIT "%s", str_or(service_id, ""));
+	return id;
+}
+
 static const char *
 after_prefix(const char *id, const char *prefix)
 {
@@ -50,6 +59,31 @@ const char *
 maintenance_request_target(const char *check_id)
 {
 	return after_prefix(check_id, MAINTENANCE_REQUEST);
+}
+
+const char *
+maintenance_wait_target(const char *check_id)
+{
+	return after_prefix(check_id, MAINTENANCE_WAIT);
+}
+
+const char *
+maintenance_wait_obstacle(const struct agent_check_run *c, int64_t max_age_ns)
+{
+	if (maintenance_check_target(c->id) != NULL)
+		return NULL;
+	if (str_equal(c->status, HEALTH_CRITICAL))
+		return "is critical";
+	if (str_equal(c->found, HEALTH_CRITICAL))
+		return "failed in its last run";
+	if (str_equal(c->type, "alias") || str_equal(c->type, "container"))
+		return NULL;
+	if (c->result_age < 0)
+		return "runs on an agent that is too old for -wait";
+	if (c->result_age == 0 || c->result_age > max_age_ns)
+		return str_equal(c->type, "ttl") ? "has not been updated" :
+		    "has not run; -wait must exceed its interval";
+	return NULL;
 }
 
 bool

@@ -5,6 +5,10 @@
  * critical maintenance check that the agent would register.  The agent applies
  * the request, and then removes its check.  Only a token with node:write can
  * write a check of the node, so a service cannot forge or cancel a request.
+ *
+ * A wait is a request that changes nothing.  The agent removes its check when
+ * each check of the instance, or of the whole node, has succeeded in a new run.
+ * Otherwise it removes it well after For, when the caller has given up.
  */
 #ifndef COMMON_TYPES_MAINTENANCE_H
 #define COMMON_TYPES_MAINTENANCE_H
@@ -13,6 +17,7 @@
 
 /* The ID of such a check.  The instance's ID follows, or nothing for a node. */
 #define MAINTENANCE_REQUEST	"_maintenance_request:"
+#define MAINTENANCE_WAIT	"_maintenance_wait:"
 /* This gossip event names a node that has a new request. */
 #define MAINTENANCE_EVENT	"disco:maintenance"
 #define MAINTENANCE_MAX_NS	(10LL * 365 * 86400 * NS_PER_S)
@@ -43,14 +48,22 @@ SCHEMA_DECLARE(maintenance_call, MAINTENANCE_CALL)
 SCHEMA_DECLARE(maintenance_notes, MAINTENANCE_NOTES)
 
 /*
- * These return the ID of the maintenance check and of the request's check.
+ * These return the ID of the maintenance check, of a request's and of a wait's.
  * The caller frees it.  An empty or NULL service ID stands for the node.
  */
 char *maintenance_check_id(const char *service_id);
 char *maintenance_request_id(const char *service_id);
+char *maintenance_wait_id(const char *service_id);
 /* These return the service ID within such an ID, or NULL for any other ID. */
 const char *maintenance_check_target(const char *check_id);
 const char *maintenance_request_target(const char *check_id);
+const char *maintenance_wait_target(const char *check_id);
+/*
+ * Returns why a check holds up a wait that began max_age_ns ago, as the end of
+ * a sentence, or NULL.
+ */
+const char *maintenance_wait_obstacle(const struct agent_check_run *,
+    int64_t max_age_ns);
 /*
  * Decodes the Notes of a request's check.  Returns false if they are invalid.
  * The caller clears the result in either case.

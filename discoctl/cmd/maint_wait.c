@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/model/check_kind.h"
 #include "common/net/ev.h"
+#include "common/types/maintenance.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/maint_wait.h"
 #include "discoctl/lib/socket.h"
@@ -103,24 +104,18 @@ is_registered(struct health_wait *w)
 static const char *
 check_obstacle(const struct json *check, int64_t max_age_ns)
 {
-	const char	*type = text_of(check, "Type");
-	int64_t		 age_ns;
+	struct agent_check_run	 run = { 0 };
+	const char		*why;
 
-	if (strncmp(text_of(check, "CheckID"), SERVICE_MAINTENANCE,
-	    strlen(SERVICE_MAINTENANCE)) == 0)
-		return NULL;
-	if (str_equal(text_of(check, "Status"), HEALTH_CRITICAL))
-		return "is critical";
-	if (str_equal(text_of(check, "LastFound"), HEALTH_CRITICAL))
-		return "failed in its last run";
-	if (str_equal(type, "alias") || str_equal(type, "container"))
-		return NULL;
-	if (dur_parse(text_of(check, "ResultAge"), &age_ns) == -1)
-		return "runs on an agent that is too old for -wait";
-	if (age_ns == 0 || age_ns > max_age_ns)
-		return str_equal(type, "ttl") ? "has not been updated" :
-		    "has not run; -wait must exceed its interval";
-	return NULL;
+	str_set(&run.id, text_of(check, "CheckID"));
+	str_set(&run.type, text_of(check, "Type"));
+	str_set(&run.status, text_of(check, "Status"));
+	str_set(&run.found, text_of(check, "LastFound"));
+	if (dur_parse(text_of(check, "ResultAge"), &run.result_age) == -1)
+		run.result_age = -1;
+	why = maintenance_wait_obstacle(&run, max_age_ns);
+	schema_clear(&agent_check_run_schema, &run);
+	return why;
 }
 
 static void

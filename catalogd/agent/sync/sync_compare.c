@@ -151,8 +151,11 @@ find_requests(const struct health_check_vec *remote, struct strmap *held)
 
 	for (size_t i = 0; i < remote->n; i++) {
 		r = &remote->item[i];
-		target = maintenance_request_target(r->check_id);
-		if (target == NULL || !str_empty(r->service_id))
+		if (!str_empty(r->service_id))
+			continue;
+		if (maintenance_wait_target(r->check_id) != NULL)
+			strmap_put(held, r->check_id, "");
+		if ((target = maintenance_request_target(r->check_id)) == NULL)
 			continue;
 		id = maintenance_check_id(target);
 		strmap_put(held, r->check_id, "");

@@ -20,6 +20,7 @@
 #include "common/types/names.h"
 
 #define LEVEL_MAINTENANCE 14	/* The servers and the agent need 1.2. */
+#define LEVEL_WAIT	15	/* For a wait, they need 1.3. */
 #define BUILD_MARK	":disco"	/* The version follows in the tag. */
 #define REASON_MAX	1024
 #define ALIASES_MAX	16	/* A service must not inflate the entry. */
@@ -58,7 +59,8 @@ is_down(const struct server *srv, const char *node)
 
 /* Sets the reply's error if the node has no agent that may take requests. */
 static void
-check_agent(const struct server *srv, const char *node, struct reply *r)
+check_agent(const struct server *srv, const char *node, unsigned level,
+    struct reply *r)
 {
 	const char	*build = build_of(srv, node), *version;
 
@@ -76,11 +78,13 @@ check_agent(const struct server *srv, const char *node, struct reply *r)
 	}
 	version = strstr(build, BUILD_MARK);
 	version = version == NULL ? "" : version + strlen(BUILD_MARK);
-	if (*version == '\0' || version_to_level(version) < LEVEL_MAINTENANCE)
-		reply_error(r, "node \"%s\" runs %s%.32s, which takes no "
+	if (*version == '\0' || version_to_level(version) < level)
+		reply_error(r, "node \"%s\" runs %s%.32s, which takes no %s"
 		    "requests from other hosts; run the command on that node, "
-		    "or upgrade it to disco 1.2", node,
-		    *version == '\0' ? "Consul" : "disco ", version);
+		    "or upgrade it to disco %s", node,
+		    *version == '\0' ? "Consul" : "disco ", version,
+		    level == LEVEL_WAIT ? "such " : "",
+		    version_of_level(level).text);
 }
 
 /* Returns the instance's stored ID, or NULL with the reply's error set. */
@@ -184,13 +188,16 @@ put_entry(struct server *srv, const struct maintenance_call *q,
 	struct register_request	 reg = { .skip_node_update = true };
 	struct health_check	*c = VEC_ADD(&reg.checks);
 	char			*id = maintenance_check_id(service_id);
+	const bool		 wait = q->change.until_healthy;
 
 	str_set(&reg.datacenter, srv->agent.datacenter);
 	str_set(&reg.node, n->node);
 	str_set(&reg.address, n->address);
 	str_set(&c->node, n->node);
-	c->check_id = maintenance_request_id(service_id);
-	str_set(&c->name, "Pending maintenance request");
+	c->check_id = wait ? maintenance_wait_id(service_id) :
+	    maintenance_request_id(service_id);
+	str_set(&c->name, wait ? "Wait for new results of checks" :
+	    "Pending maintenance request");
 	str_set(&c->status, HEALTH_PASSING);
 	c->notes = notes_of(srv, q, acl);
 	if (q->change.enable && store_check(srv->store, n->node, id) == NULL) {
@@ -217,8 +224,10 @@ node_maintenance_write(struct server *srv, void *req, struct wbuf *entry,
 	const struct agent_maintenance	*m = &q->change;
 	const char			*name = str_or(q->node, ""), *id = "";
 	const struct node		*n = store_node(srv->store, name);
+	const unsigned			 level = m->until_healthy ? LEVEL_WAIT :
+					    LEVEL_MAINTENANCE;
 
-	if (!level_reached(srv, LEVEL_MAINTENANCE, r))
+	if (!level_reached(srv, level, r))
 		return;
 	if (n == NULL)
 		reply_error(r, "the catalog has no node \"%s\"", name);
@@ -227,10 +236,12 @@ node_maintenance_write(struct server *srv, void *req, struct wbuf *entry,
 	else if (strlen(str_or(m->reason, "")) > REASON_MAX)
 		reply_error(r, "the reason is too long (limit: %d bytes)",
 		    REASON_MAX);
-	else if (m->until_healthy || str_equal(m->reason, RESTART_NOTES))
+	else if (str_equal(m->reason, RESTART_NOTES))
 		reply_error(r, "only the node itself can plan a restart");
+	else if (m->until_healthy && (m->enable || m->lasts == 0))
+		reply_error(r, "a wait needs a duration, and enables nothing");
 	else
-		check_agent(srv, n->node, r);
+		check_agent(srv, n->node, level, r);
 	if (n == NULL || r->error != NULL)
 		return;
 	if (!str_empty(m->service_id))
