@@ -28,6 +28,7 @@
 #include "common/privsep/call.h"
 #include "common/privsep/agent_log.h"
 #include "common/privsep/control.h"
+#include "common/privsep/leave_cause.h"
 #include "discod/children.h"
 #include "discod/config/config_int.h"
 #include "discod/control.h"
@@ -165,6 +166,14 @@ drain(struct parent *p)
 	ev_timer_set(p->timer, ms);
 }
 
+static enum leave_cause
+cause_of_leave(const struct parent *p)
+{
+	if (p->leave_asked)
+		return LEAVE_REQUESTED;
+	return p->leave_stays ? LEAVE_STOPPED : LEAVE_PLAIN;
+}
+
 static void
 leave_next(struct parent *p)
 {
@@ -175,7 +184,7 @@ leave_next(struct parent *p)
 		if (k->state != KID_RUNNING || k->ipc == NULL || k->left)
 			continue;
 		log_debug("leave: waiting for %s", proc_name(k->proc));
-		ipc_send(k->ipc, IMSG_LEAVE, 0, NULL, 0, -1);
+		ipc_send(k->ipc, IMSG_LEAVE, cause_of_leave(p), NULL, 0, -1);
 		ev_timer_set(p->timer, LEAVE_STEP_MS);
 		return;
 	}
@@ -275,17 +284,26 @@ end_by_signal(struct parent *p, int signo, bool leave, int status)
 		suite_stop(p, status);
 }
 
-/* Leaving would end the sessions of a node that only restarts for an upgrade. */
+/*
+ * Leaving would end the sessions of a node that only restarts for an upgrade.
+ * A host that has its own ticket is expected back, so the catalog keeps it.
+ */
 static void
 terminate(struct parent *p)
 {
-	if (p->cfg.leave_on_terminate && p->phase <= SUITE_RUNNING &&
-	    !v_set(p->cfg.values, KEY_LEAVE_ON_TERM) && program_has_successor()) {
+	const bool	by_default = p->cfg.leave_on_terminate &&
+			    p->phase <= SUITE_RUNNING &&
+			    !v_set(p->cfg.values, KEY_LEAVE_ON_TERM);
+
+	if (by_default && program_has_successor()) {
 		log_info("the program has been replaced, so the agent stops "
 		    "without leaving the cluster");
 		end_by_signal(p, SIGTERM, false, 0);
-	} else
-		end_by_signal(p, SIGTERM, p->cfg.leave_on_terminate, 1);
+		return;
+	}
+	if (by_default)
+		p->leave_stays = p->cfg.own_ticket;
+	end_by_signal(p, SIGTERM, p->cfg.leave_on_terminate, 1);
 }
 
 static void

@@ -379,6 +379,7 @@ take_answer(struct door *d, const struct rpc_reader *r, struct errand *e)
 		str_set(&a.state.encrypt, e->state.encrypt);
 	if (str_empty(a.state.agent))
 		str_set(&a.state.agent, e->state.agent);
+	a.state.own_ticket |= e->state.own_ticket;
 	schema_clear(&secure_state_schema, &e->state);
 	schema_clear(&secure_certs_schema, &e->certs);
 	e->state = a.state;

@@ -21,12 +21,14 @@
 
 /* A call must outlive the longest blocking query by what a server adds. */
 #define CALL_TIMEOUT_MS	30000
+#define CALL_BRIEF_MS	2000
 #define CALL_LONG_MS	300000
 #define WAIT_MAX_NS	(600 * NS_PER_S)
 
 /* The failures that the callback gets, as a NULL body. */
 enum failures {
 	PASS_NONE,
+	PASS_ALL,
 	PASS_OUTAGES,		/* all but denials */
 	PASS_UNAVAILABLE,	/* a missing permission or method */
 	PASS_OPEN_KEYRING	/* ERR_KEYRING_OPEN */
@@ -49,7 +51,8 @@ is_passed(enum failures failures, const char *error)
 		    err_is_unknown_method(error);
 	if (failures == PASS_OPEN_KEYRING)
 		return err_is_keyring_open(error);
-	return failures == PASS_OUTAGES && !err_is_denial(error);
+	return failures == PASS_ALL ||
+	    (failures == PASS_OUTAGES && !err_is_denial(error));
 }
 
 static void
@@ -228,6 +231,13 @@ try_catalogd(struct request *r, const char *method, struct schema *schema,
 {
 	ask(r, PROC_CATALOGD, method, schema, obj, CALL_TIMEOUT_MS, fn,
 	    PASS_OUTAGES);
+}
+
+void
+offer_catalogd(struct request *r, const char *method, struct schema *schema,
+    const void *obj, answered_fn *fn)
+{
+	ask(r, PROC_CATALOGD, method, schema, obj, CALL_BRIEF_MS, fn, PASS_ALL);
 }
 
 void

@@ -44,6 +44,9 @@ void try_catalogd(struct request *, const char *method, struct schema *,
     const void *obj, answered_fn *);
 void try_gossipd(struct request *, const char *method, struct schema *,
     const void *obj, answered_fn *);
+/* Like try_catalogd(), but it waits only two seconds, and passes denials too. */
+void offer_catalogd(struct request *, const char *method, struct schema *,
+    const void *obj, answered_fn *);
 /*
  * Like ask_catalogd(), but the callback gets a NULL body if the token lacks the
  * permission, or if the server lacks the method.

@@ -17,6 +17,7 @@
 #include "common/response/consul_version.h"
 #include "common/types/acl.h"
 #include "common/types/agent.h"
+#include "common/types/departure.h"
 #include "common/types/rpc.h"
 
 #define RELAY_FACTOR_MAX 5
@@ -175,17 +176,39 @@ ep_agent_join(struct request *r)
 	schema_clear(&gossip_join_schema, &q);
 }
 
-void
-ep_agent_force_leave(struct request *r)
+/* Gossip may have forgotten a stopped node that the servers have removed. */
+static void
+force_leave(struct request *r, const uint8_t *body, size_t len)
 {
+	const bool			removed = len == 1 && *body == 0xc3;
 	struct gossip_force_leave	q = { 0 };
 
 	str_set(&q.node, r->tail);
 	q.prune = params_flag(&r->params, "prune");
 	q.wan = params_flag(&r->params, "wan");
-	ask_gossipd(r, "Gossip.ForceLeave", &gossip_force_leave_schema, &q,
-	    done_empty);
+	(removed ? try_gossipd : ask_gossipd)(r, "Gossip.ForceLeave",
+	    &gossip_force_leave_schema, &q, done_empty);
 	schema_clear(&gossip_force_leave_schema, &q);
+}
+
+/* The servers hear of it first, but it must also work without them. */
+void
+ep_agent_force_leave(struct request *r)
+{
+	struct departure	q = { 0 };
+
+	if (params_flag(&r->params, "wan")) {
+		force_leave(r, NULL, 0);
+		return;
+	}
+	FILL_WRITE(&q, r);
+	str_set(&q.datacenter, r->apid->agent.datacenter);
+	str_set(&q.node, r->tail);
+	str_set(&q.kind, DEPARTURE_FORCE_LEAVE);
+	str_set(&q.by, r->asker.user);
+	offer_catalogd(r, "Disco.Departure", &departure_schema, &q,
+	    force_leave);
+	schema_clear(&departure_schema, &q);
 }
 
 /* ---- keys ---- */

@@ -10,6 +10,7 @@
 #include "common/types/auto_config.h"
 #include "common/types/chain.h"
 #include "common/types/config_entry.h"
+#include "common/types/departure.h"
 #include "common/types/downgrade.h"
 #include "common/types/key_history.h"
 #include "common/types/lease.h"

@@ -68,6 +68,7 @@ struct child {
 	struct msg_setup	 setup;
 	int			 carryover;	/* or -1 */
 	enum phase		 phase;
+	enum leave_cause	 leave_cause;
 	bool			 refused;	/* said so: never READY */
 	bool			 landlock;	/* Landlock confines it. */
 	bool			 forked;	/* See child_confine(). */
@@ -140,6 +141,12 @@ int
 child_carryover(struct child *c)
 {
 	return c->carryover;
+}
+
+enum leave_cause
+child_leave_cause(const struct child *c)
+{
+	return c->leave_cause;
 }
 
 void
@@ -605,6 +612,7 @@ on_parent(struct ipc *l, const struct imsg *m, void *arg)
 		on_conf_done(c);
 		break;
 	case IMSG_LEAVE:
+		c->leave_cause = (enum leave_cause)m->id;
 		on_leave(c);
 		break;
 	case IMSG_STOP:

@@ -15,6 +15,7 @@
 
 #include "common/net/ev.h"
 #include "common/privsep/ipc.h"
+#include "common/privsep/leave_cause.h"
 #include "common/privsep/sandbox.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
@@ -86,6 +87,8 @@ const struct msg_setup *child_setup(struct child *);
 /* Returns the descriptor for carryover.h, which the child owns, or -1. */
 int child_carryover(struct child *);
 void child_left(struct child *);
+/* Returns why discod has asked the child to leave. */
+enum leave_cause child_leave_cause(const struct child *);
 /* Tells discod that the suite must stop, with the reason (REFUSE). */
 void child_refuse(struct child *, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -59,6 +59,8 @@ SCHEMA_DECLARE(ticket_holder, TICKET_HOLDER)
 	F(T, PTR, ticket_holder, holder, "Holder", S_OPT, NULL)		\
 	/* It replaces Hash, so that an older leader finds no ticket. */ \
 	F(T, STR, , held, "HeldHash", S_OPT, NULL)			\
+	/* The response is then the ticket's Uses instead of true. */	\
+	F(T, BOOL, , wants_uses, "WantsUses", S_OPT, NULL)		\
 	F(T, STR, , token, "Token", S_SECRET, NULL)
 SCHEMA_DECLARE(ticket_use, TICKET_USE)
 
@@ -69,6 +71,8 @@ SCHEMA_DECLARE(ticket_use, TICKET_USE)
 	F(T, STR, , primary, "primary_datacenter", S_OMIT, NULL)	\
 	F(T, STR, , domain, "domain", S_OMIT, NULL)			\
 	F(T, BOOL, , server, "server", 0, NULL)				\
+	/* The client was enrolled with a ticket for one host. */	\
+	F(T, BOOL, , own_ticket, "own_ticket", S_OMIT|S_OPT, NULL)	\
 	F(T, STR, , encrypt, "encrypt", S_SECRET, NULL)			\
 	F(T, STR, , master, "master", S_OMIT|S_SECRET, NULL)		\
 	F(T, STR, , agent, "agent", S_OMIT|S_SECRET, NULL)		\

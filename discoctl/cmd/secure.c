@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/shell_word.h"
 #include "common/base/util.h"
+#include "common/types/departure.h"
 #include "common/types/names.h"
 #include "common/types/phase.h"
 #include "discoctl/cmd/cmd.h"
@@ -114,7 +115,8 @@ look_for_lost(struct secure *s, const char *what)
 		return -1;
 	for (c = ans.json == NULL ? NULL : ans.json->child; c != NULL;
 	    c = c->next)
-		if (strcmp(text_of(c, "CheckID"), SERF_HEALTH) == 0)
+		if (strcmp(text_of(c, "CheckID"), SERF_HEALTH) == 0 &&
+		    !str_equal(text_of(c, "Output"), SERF_STOPPED))
 			strs_add(&s->lost, text_of(c, "Node"));
 	answer_free(&ans);
 	return 0;

@@ -89,6 +89,8 @@ put_what(struct wbuf *b, const struct json *row)
 		wb_printf(b, "%s: ", node);
 	} else if (*node == '\0')
 		wb_printf(b, "%s: ", kind);
+	else if (strcmp(kind, "removal") == 0)
+		wb_printf(b, "removal of %s: ", node);
 	else if (strcmp(kind, "configuration") == 0 ||
 	    strcmp(kind, "snapshot") == 0 || strcmp(kind, "keyring") == 0)
 		wb_printf(b, "%s on %s: ", kind, node);

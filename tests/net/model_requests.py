@@ -439,6 +439,10 @@ KINDS = {
     "Coordinate.Update": rows(Draw.coordinate, weight=3),
     "GET /v1/disco/history": rows(lambda d: ("?service=" + d.one(SERVICES + [""]), None)),
     "Disco.History": rows(lambda d: {"Service": d.one(SERVICES), "Since": 10 ** 9}),
+    "Disco.Departure": dangerous("node:write:n1", lambda d: {
+        "Node": "n1", "Kind": d.one(["stop", "leave"])}),
+    "Disco.Departure (forced)": needs("operator:write", lambda d: {
+        "Node": "n1", "Kind": "force-leave"}),
     "Disco.ListIndex": rows(lambda d: {"Topic": 1001, "Key": d.one(SERVICES)}),
     "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),

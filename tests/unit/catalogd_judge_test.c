@@ -27,6 +27,7 @@
 #include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/config_entry.h"
+#include "common/types/departure.h"
 #include "common/types/downgrade.h"
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
@@ -135,6 +136,7 @@ static const struct { const char *method, *json; } requests[] = {
 	    "\"Entry\":{\"Name\":\"new\"}}" },
 	{ "ConnectCA.Sign", CSR_OF_NODE1 },
 	{ "AutoEncrypt.Sign", CSR_OF_NODE1 },
+	{ "Disco.Departure", "{\"Node\":\"n-unseen\",\"Kind\":\"leave\"}" },
 	{ "Disco.Maintenance", "{\"Node\":\"n-unseen\"}" },
 	{ "Disco.Report", "{\"Node\":\"n-unseen\"}" },
 	{ "Txn.Apply", "{\"Ops\":[{\"KV\":{\"Verb\":\"set\",\"DirEnt\":"

@@ -3,6 +3,7 @@
  */
 #include "catalogd/server/cluster/member_rules.h"
 #include "common/base/util.h"
+#include "common/types/departure.h"
 #include "tests/unit/catalogd_world.h"
 
 #define OWN_ID		"22222222-2222-4222-8222-222222222222"
@@ -50,6 +51,26 @@ START_TEST(a_matching_member_decides_only_health)
 	for (size_t s = MEMBER_ALIVE; s < NELEM(want); s++)
 		ck_assert_int_eq(action(&w, "node2", OWN_ADDR, OWN_ID,
 		    (enum member_status)s), want[s]);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(a_stopped_node_outlasts_its_leave)
+{
+	struct register_request r = node_request("node2", OWN_ADDR);
+	struct health_check stopped = { .check_id = S("serfHealth"),
+	    .status = S("critical"), .output = S(SERF_STOPPED) };
+	struct world w;
+
+	world_setup(&w);
+	put_agent(&w);
+	r.skip_node_update = true;
+	r.check = &stopped;
+	ck_error(&w, "Catalog.Register", &register_request_schema, &r, NULL);
+	ck_assert_int_eq(action(&w, "node2", OWN_ADDR, OWN_ID, MEMBER_LEFT),
+	    ACTION_ORPHAN);
+	ck_assert_int_eq(action(&w, "node2", OWN_ADDR, OWN_ID, MEMBER_ALIVE),
+	    ACTION_PASS);
 	world_clear(&w);
 }
 END_TEST
@@ -144,6 +165,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_member_rules",
     a_matching_member_decides_only_health,
+    a_stopped_node_outlasts_its_leave,
     a_namesake_neither_revives_nor_removes_a_node,
     an_external_node_is_left_alone,
     a_new_member_is_not_a_server_until_it_is_verified,

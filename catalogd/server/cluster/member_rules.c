@@ -6,6 +6,7 @@
 #include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/state.h"
+#include "common/types/departure.h"
 #include "common/types/names.h"
 
 /* Every agent, disco's or Consul's, registers its node with this key. */
@@ -15,6 +16,15 @@ bool
 member_meta_is_agents(const struct strmap *meta)
 {
 	return strmap_get(meta, AGENT_META) != NULL;
+}
+
+bool
+member_is_stopped(const struct server *srv, const char *node)
+{
+	const struct health_check *c = store_check(srv->store, node, SERF_HEALTH);
+
+	return c != NULL && str_equal(c->status, HEALTH_CRITICAL) &&
+	    str_equal(c->output, SERF_STOPPED);
 }
 
 static bool
@@ -72,7 +82,7 @@ member_action(const struct server *srv, const struct member *m)
 		    ACTION_PASS;
 	if (in_raft)
 		return ACTION_FAIL;
-	if (m->status == MEMBER_FAILED)
+	if (m->status == MEMBER_FAILED || member_is_stopped(srv, n->node))
 		return ACTION_ORPHAN;
 	return listed_as_server(srv, n) ? ACTION_REMOVE : ACTION_EXPIRE;
 }

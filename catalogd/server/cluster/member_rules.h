@@ -39,6 +39,8 @@ enum member_action {
 /* Returns what the leader does to the node that has the member's name. */
 enum member_action member_action(const struct server *, const struct member *);
 
+/* Returns true if the catalog has the node as stopped; see departure.h. */
+bool member_is_stopped(const struct server *, const char *node);
 /* Returns true if this metadata of a node comes from its agent. */
 bool member_meta_is_agents(const struct strmap *);
 

@@ -50,6 +50,11 @@ void leader_reconcile(struct server *, const char *name);
  * authorized to write that node.  It postpones the node's removal.
  */
 void leader_heard_from(struct server *, const char *name);
+/*
+ * Call this when an agent reports that it stops.  For some seconds, its node
+ * does not pass again merely because gossip still lists it as alive.
+ */
+void leader_expect_leave(struct server *, const char *name);
 
 void leader_init(struct server *);
 /* Also empties the member table. */

@@ -31,6 +31,7 @@ struct member_row {
 	uint64_t		 silent_ms;	/* since when the leader has
 						   not heard from the node's
 						   agent, or 0 */
+	uint64_t		 leave_due_ms;	/* see leader_expect_leave() */
 	bool			 proposed;	/* a log entry is pending */
 	bool			 peer;		/* membership_is_peer() */
 	bool			 leave_postponed;	/* see dismiss.h */

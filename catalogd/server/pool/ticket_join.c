@@ -229,6 +229,7 @@ on_used(enum call_status status, const char *error, const uint8_t *body,
 		gossip_run(c);
 		return;
 	}
+	c->guest->a.state.own_ticket = len == 1 && *body == 1;
 	proceed(c);
 }
 
@@ -296,6 +297,7 @@ use(struct gossip_call *c)
 		.node = x->q.node, .server = x->q.server, .from = c->from,
 		.member = x->grant.check == JOIN_CHECK_ROSTER,
 		.founds = x->q.founds, .former_token = x->q.token,
+		.wants_uses = !x->q.server,
 		.token = gossip_admin_token(c)
 	};
 	char			 ticket[TICKET_HASH_TEXT] = "";
