@@ -100,6 +100,7 @@ static const struct route routes[] = {
 	    "/v1/disco/unsynced" },
 	{ "/v1/disco/maintenance/", M_PUT | R_ALIASED | R_LOGGED | R_EXPLAIN,
 	    JUDGED, ep_disco_maintenance, "/v1/catalog/register" },
+	{ "/v1/disco/hints", M_GET | R_UPGRADE, JUDGED, ep_disco_hints, NULL },
 	{ "/v1/disco/history", M_GET | R_READ, JUDGED, ep_disco_history, NULL },
 	{ "/v1/disco/writers", M_GET | R_UPGRADE | R_EXPLAIN, JUDGED,
 	    ep_disco_writers, NULL },

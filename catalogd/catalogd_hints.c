@@ -85,6 +85,14 @@ hints_heard(struct catalogd *c, const struct imsg *m)
 	catalogd_wake(c);
 }
 
+const struct wbuf *
+hints_list(void *arg)
+{
+	const struct catalogd	*c = arg;
+
+	return c->hints == NULL ? NULL : &c->hints->all;
+}
+
 static uint64_t
 send_own(struct catalogd *c, uint64_t now)
 {

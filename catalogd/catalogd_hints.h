@@ -16,5 +16,7 @@ void hints_result(struct catalogd *, const char *check_id);
 void hints_heard(struct catalogd *, const struct imsg *);
 /* Sends what has changed.  Returns when to call it again, or AGENT_NEVER. */
 uint64_t hints_run(struct catalogd *, uint64_t now);
+/* For server_env.hints. */
+const struct wbuf *hints_list(void *catalogd);
 
 #endif

@@ -40,7 +40,7 @@ struct json *acl_body_tree(struct request *);
 	H(disco_status) H(disco_dns_log) H(disco_checks) H(disco_recover) \
 	H(disco_keyring_rotate) H(disco_ticket) H(disco_secure)		\
 	H(disco_services) H(disco_sidecars) H(disco_dns_explain)	\
-	H(disco_sidecar_report)						\
+	H(disco_sidecar_report) H(disco_hints)				\
 	H(disco_untold) H(disco_alone) H(disco_history) H(disco_ca_rotate) \
 	H(disco_ca_join) H(disco_caller)				\
 	H(catalog_register) H(catalog_deregister)			\

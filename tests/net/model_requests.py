@@ -439,6 +439,8 @@ KINDS = {
     "Coordinate.Update": rows(Draw.coordinate, weight=3),
     "GET /v1/disco/history": rows(lambda d: ("?service=" + d.one(SERVICES + [""]), None)),
     "Disco.History": rows(lambda d: {"Service": d.one(SERVICES), "Since": 10 ** 9}),
+    "GET /v1/disco/hints": rows(lambda d: ("?service=" + d.one(SERVICES + [""]), None)),
+    "Disco.Hints": rows(lambda d: {"ServiceName": d.one(SERVICES + [""])}),
     "Disco.Departure": dangerous("node:write:n1", lambda d: {
         "Node": "n1", "Kind": d.one(["stop", "leave"])}),
     "Disco.Departure (forced)": needs("operator:write", lambda d: {

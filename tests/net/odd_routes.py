@@ -35,7 +35,7 @@ VIEWS = """
     coordinate/nodes catalog/nodes?near=n1 internal/ui/services event/list operator/usage
     operator/autopilot/state disco/status disco/conditions disco/refused disco/checks
     disco/services disco/sidecars disco/unsynced disco/history disco/writers
-    disco/readers
+    disco/readers disco/hints
 """.split()
 
 # The IDs that the agents have returned, by route.

@@ -14,6 +14,7 @@
 #include "common/types/msg.h"
 
 struct msg_call;
+struct wbuf;
 
 /* Every callback receives arg last.  Pointers are valid only during a call. */
 struct server_env {
@@ -81,6 +82,8 @@ struct server_env {
 	 * goes to bootstrap_reset_looked().
 	 */
 	void	(*look_for_reset)(void *arg);
+	/* Optional.  Returns all agents' hints (borrowed), or NULL. */
+	const struct wbuf *(*hints)(void *arg);
 	/* Makes gossipd treat a failed member as one that left. */
 	void	(*force_leave)(const char *node, void *arg);
 	/*
