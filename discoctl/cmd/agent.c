@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/maint_min.h"
 #include "discoctl/cmd/maint_node.h"
 #include "discoctl/cmd/maint_wait.h"
 #include "discoctl/lib/conditions.h"
@@ -292,6 +293,14 @@ maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
 	return rc == 0 ? 0 : 1;
 }
 
+static int
+maint_other(struct ctl *c, const struct maint_change *m, int64_t wait_ns)
+{
+	if (wait_ns != NO_WAIT && maint_node_wait(c, m, wait_ns) == -1)
+		return 1;
+	return maint_node_set(c, m);
+}
+
 /* Returns true if -reason is among the options before that argument. */
 static bool
 follows_reason(char *const *argv, const char *argument)
@@ -335,6 +344,7 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 	const char		*reason = NULL, *service = NULL, *bad = NULL;
 	const char		*node = NULL;
 	int64_t			 lasts = 0, wait = NO_WAIT;
+	uint64_t		 min = 0;
 	const struct opt	 opts[] = {
 		{ "disable", OPT_FLAG, &disable, NULL,
 		  "End the maintenance.", NULL },
@@ -343,6 +353,9 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		{ "for", OPT_DUR, &lasts, "<duration>",
 		  "With -enable, end the maintenance automatically after this "
 		  "time.", NULL },
+		{ "min", OPT_UINT, &min, "<n>",
+		  "With -enable, refuse with status 2 if a service would have "
+		  "fewer healthy instances than this. Default: 0.", NULL },
 		{ "node", OPT_STR, &node, "<name>",
 		  "Apply to this node, through the servers, and wait until its "
 		  "agent confirms.", NULL },
@@ -356,8 +369,8 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		  "node.", NULL },
 		{ "wait", OPT_DUR, &wait, "<duration>",
 		  "With -disable, first wait up to this long until each check "
-		  "of the service has succeeded again. With -restart, the "
-		  "agent continues to wait after that time.", NULL },
+		  "of the service, or of the -node, has succeeded again. With "
+		  "-restart, the agent continues to wait after that time.", NULL },
 		{ 0 }
 	};
 	int			 a, rc;
@@ -373,21 +386,24 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 		bad = "Reason may only be provided with -enable";
 	else if (!enable && lasts != 0)
 		bad = "The -for option requires -enable";
+	else if (!enable && min != 0)
+		bad = "The -min option requires -enable";
 	else if (lasts < 0)
 		bad = "The -for option requires a positive duration";
 	else if (!enable && !disable && service != NULL)
 		bad = "Service requires either -enable or -disable";
-	else if (wait != NO_WAIT && (!disable || str_empty(service)))
-		bad = "The -wait option requires -disable and -service";
+	else if (wait != NO_WAIT &&
+	    (!disable || (str_empty(service) && node == NULL)))
+		bad = "The -wait option requires -disable and -service or -node";
 	else if (wait != NO_WAIT && wait <= 0)
 		bad = "The -wait option requires a positive duration";
 	else if (restart && (str_empty(service) || reason != NULL))
 		bad = "The -restart option requires -service, and no -reason";
 	else if (node == NULL && !str_empty(c->target.datacenter))
 		bad = "The -datacenter option requires -node";
-	else if (node != NULL && (restart || wait != NO_WAIT))
-		bad = "The -restart and -wait options do not work with -node; "
-		    "run the command on that node";
+	else if (node != NULL && restart)
+		bad = "The -restart option does not work with -node; run the "
+		    "command on that node";
 	else if (node != NULL && (*node == '\0' ||
 	    (service != NULL && *service == '\0')))
 		bad = "The -node and -service options require a name";
@@ -399,11 +415,14 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 	}
 	if (!enable && !disable)
 		return node != NULL ? maint_node_show(c, node) : maint_show(c);
-	if (node != NULL)
-		return maint_node_set(c, &(struct maint_change){ node,
-		    str_or(service, ""), reason, lasts, enable });
 	if (wait == NO_WAIT && restart)
 		socket_override_environment(c);
+	if (min > 0 && (rc = (int)maint_min_test(c, node, str_or(service, ""),
+	    min)) != HEALTHY_YES)
+		return rc;
+	if (node != NULL)
+		return maint_other(c, &(struct maint_change){ node,
+		    str_or(service, ""), reason, lasts, enable }, wait);
 	if (wait != NO_WAIT && maint_wait(c, service, wait, restart) == -1)
 		return 1;
 	return maint_set(c, service, enable, reason, lasts, restart);

@@ -20,6 +20,7 @@
 #define MIN_UNSET	UINT64_MAX
 #define CHANGE_PAUSE_US	100000		/* limits the rate of reads */
 #define RETRY_PAUSE_US	500000
+#define HOLD_NS		NS_PER_S	/* how long a wait needs a yes */
 #define GRACE_NS	(20 * NS_PER_S)	/* for the last responses of a wait */
 
 static const char *const state_names[] = {
@@ -30,6 +31,12 @@ static const char *const state_names[] = {
 };
 
 /* ---- output ---- */
+
+static const char *
+status_of(const struct health_row *row)
+{
+	return row->removed ? "removed" : state_names[row->state];
+}
 
 static const char *
 address_of(const struct health_row *row)
@@ -71,7 +78,7 @@ put_object(struct jw *jw, const struct health_row *row)
 	for (const struct json *j = first_tag(row); j != NULL; j = j->next)
 		jw_str(jw, j->str);
 	jw_end_arr(jw);
-	put_member(jw, "Status", state_names[row->state]);
+	put_member(jw, "Status", status_of(row));
 	jw_key(jw, "Since");
 	time_text(&since, text, sizeof(text));
 	if (row->since == 0)
@@ -113,7 +120,7 @@ add_line(struct table *t, const struct health_row *row, bool detailed)
 
 	wb_init(&b, 0);
 	put_text(&b, "", row->service_name);
-	if (row->service == NULL)
+	if (row->service == NULL && !row->departed)
 		wb_str(&b, "\t-");
 	else
 		wb_printf(&b, "\t%zu of %zu", row->healthy, row->total);
@@ -126,7 +133,7 @@ add_line(struct table *t, const struct health_row *row, bool detailed)
 		while (tag != NULL && (tag = tag->next) != NULL)
 			put_text(&b, ",", tag->str);
 	}
-	wb_printf(&b, "\t%s\t%s", state_names[row->state],
+	wb_printf(&b, "\t%s\t%s", status_of(row),
 	    since_age(row->since, ev_wall_ns(), age, sizeof(age)));
 	put_text(&b, "\t", row->reason);
 	table_row(t, "%.*s", (int)b.len, (const char *)b.p);
@@ -154,7 +161,11 @@ print_shortfall(const char *before, const struct health_request *q,
 	const struct healthy_count *n = &r->count;
 
 	fflush(stdout);
-	if (q->query.service == NULL)
+	if (q->query.service == NULL && r->critical == 0)
+		fprintf(stderr, "%s%zu %s no healthy instance.\n", before,
+		    r->drained, r->drained == 1 ? "service has" :
+		    "services have");
+	else if (q->query.service == NULL)
 		fprintf(stderr, "%s%zu %s critical.\n", before, r->critical,
 		    r->critical == 1 ? "instance or node check is" :
 		    "instances or node checks are");
@@ -214,21 +225,50 @@ can_improve(const struct health_request *q, const struct health_report *r)
 	    (r->count.doubts & HEALTHY_DENIED) == 0;
 }
 
+/* The report is NULL after a failure. */
+static void
+print_waiting(const struct health_request *q, const struct health_report *r)
+{
+	if (r != NULL)
+		print_shortfall("Waiting: ", q, r);
+	else
+		fprintf(stderr, "Waiting: The agent or its servers are not "
+		    "available.\n");
+}
+
 /*
- * Fetches the report until the answer is yes or the time is up.  A wait
- * outlasts an election or a restart of the agent, so only its last attempt
- * prints an error.
+ * Returns true while a yes is too young, because a process that has just died
+ * may have no hint yet.  *since_ns is the time of the first yes, or 0.
+ */
+static bool
+must_hold(const struct health_request *q, bool yes, uint64_t asked_ns,
+    uint64_t *since_ns)
+{
+	if (!yes || !q->hints)
+		*since_ns = 0;
+	else if (*since_ns == 0)
+		*since_ns = ev_hrtime();
+	return *since_ns != 0 && asked_ns < *since_ns + HOLD_NS;
+}
+
+/*
+ * Fetches the report until the answer has been yes for a moment, or the time is
+ * up.  A wait outlasts an election or a restart of the agent, so only its last
+ * attempt prints an error.
  */
 static int
 fetch_until(struct ctl *c, struct health_request *q, const struct deadline *d,
     struct health_report *r)
 {
-	bool refused = false;
-	int rc;
+	bool refused = false, announced = false;
+	uint64_t yes_ns = 0;
 
-	for (bool first = true;; first = false) {
+	for (;;) {
+		const uint64_t asked_ns = ev_hrtime();
 		const int64_t left = left_ns(d);
 		const bool last = left <= 0 || refused;
+		bool held;
+		int rc;
 
 		q->what = last ? "reading the health of services" : NULL;
 		if (last)
@@ -236,17 +276,18 @@ fetch_until(struct ctl *c, struct health_request *q, const struct deadline *d,
 		/* The server adds up to a sixteenth. */
 		q->wait_ns = left / 17 * 16;
 		rc = health_report_fetch(c, q, r);
-		if (last || (rc == 0 && !can_improve(q, r)))
+		held = must_hold(q, rc == 0 && r->verdict == HEALTHY_YES,
+		    asked_ns, &yes_ns);
+		if (!held && (last || (rc == 0 && !can_improve(q, r))))
 			return rc;
 		refused = r->refused;
-		if (first && rc == 0)
-			print_shortfall("Waiting: ", q, r);
-		else if (first && !refused)
-			fprintf(stderr, "Waiting: The agent or its servers are "
-			    "not available.\n");
-		q->index = rc == 0 ? r->index : 0;
+		if (!announced && !held && !refused)
+			print_waiting(q, rc == 0 ? r : NULL);
+		announced |= !held;
+		q->index = rc == 0 && !held && !r->unwatched ? r->index : 0;
 		health_report_clear(r);
-		usleep(rc == 0 || refused ? CHANGE_PAUSE_US : RETRY_PAUSE_US);
+		usleep(q->index != 0 || refused ? CHANGE_PAUSE_US :
+		    RETRY_PAUSE_US);
 	}
 }
 
@@ -260,6 +301,7 @@ run(struct ctl *c, struct health_request *q, int64_t wait_ns)
 	if (q->min == MIN_UNSET)
 		q->min = 1;
 	if (wait_ns > 0) {
+		q->hints = true;
 		c->target.abandoned = is_overdue;
 		c->target.arg = &d;
 	}

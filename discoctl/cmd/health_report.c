@@ -2,7 +2,8 @@
  * The report of "health"; see health_report.h.
  *
  * The overview starts from the checks that do not pass.  It then reads only
- * their nodes, the failing instances of their services, and the totals.
+ * their nodes, the failing instances of their services, and the totals.  Only
+ * the history knows the services that have left with their hosts.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +12,16 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/check_kind.h"
+#include "common/types/departure.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/health_report.h"
+#include "discoctl/lib/departed.h"
 #include "discoctl/lib/since.h"
 #include "discoctl/lib/url_name.h"
 
 #define NAMED_MAX	3	/* services in the reason of a node's check */
+#define DEPARTED_FOR	"1h"	/* how long a service that has left is listed */
+#define HINT_REASON	"its check has just failed in an extra run"
 
 struct failure {
 	const char		*node, *id;
@@ -30,6 +35,7 @@ struct survey {
 	bool				 failed;
 	enum healthy_rule		 rule;
 	struct since			 since;
+	struct answer			 hints;		/* the report's */
 	struct {
 		struct failure	*item;
 		size_t		 n;
@@ -101,21 +107,51 @@ get_watched(struct survey *s, char *path)
 	return response;
 }
 
-/* Consul has no history, so a failure only leaves the times unknown. */
-static void
-get_history(struct survey *s)
+/*
+ * Returns rows of the history, which the report owns.  Consul has none, so a
+ * failure only gives NULL.  Either parameter's value may be NULL.
+ */
+static const struct json *
+read_history(struct survey *s, const char *filter, const char *since)
 {
-	struct answer history;
+	struct answer history = { 0 };
 	char *path = path_of(s, "/v1/disco/history", "");
 
 	if (s->request->query.service != NULL)
 		add_param(&path, "service", s->request->query.service);
+	if (filter != NULL)
+		add_param(&path, "filter", filter);
+	if (since != NULL)
+		add_param(&path, "since", since);
 	if (!s->failed &&
-	    request(s->ctl, "GET", path, NULL, NULL, &history) == 0) {
-		since_init(&s->since, history.json);
+	    request(s->ctl, "GET", path, NULL, NULL, &history) == 0)
 		*(struct answer *)VEC_ADD(&s->report->responses) = history;
-	}
 	free(path);
+	return history.json;
+}
+
+static void
+get_history(struct survey *s)
+{
+	since_init(&s->since, read_history(s, NULL, NULL));
+}
+
+static void
+get_hints(struct survey *s)
+{
+	if (!s->request->hints || s->failed)
+		return;
+	healthy_fetch_hints(s->ctl, s->request->query.service, &s->hints);
+	*(struct answer *)VEC_ADD(&s->report->responses) = s->hints;
+	s->report->unwatched |= first_of(s->hints.json) != NULL;
+}
+
+/* Returns true if ACLs hide no instance of the service from an overview. */
+static bool
+sees_all(struct survey *s, const struct answer *list, const char *service)
+{
+	return (s->report->count.doubts & HEALTHY_SHORTENED) == 0 ||
+	    (healthy_doubts(s->ctl, list, service) & HEALTHY_SHORTENED) == 0;
 }
 
 /* ---- rows ---- */
@@ -128,7 +164,7 @@ put_reason(struct wbuf *b, const struct json *check)
 	if (healthy_check_state(check) == HEALTHY_MAINTENANCE)
 		text = text_of(check, "Notes");
 	else if (healthy_covers_host(check))
-		text = "the other nodes cannot reach its agent";
+		text = healthy_node_failure(check);
 	text += strspn(text, " \t\r\n");
 	if (*text == '\0')
 		wb_printf(b, "check \"%s\" has no output",
@@ -211,6 +247,16 @@ add_check(struct survey *s, const struct failure *f)
 	row->reason = wb_detach_str(&b);
 }
 
+/* Gives the rows from start on the counts of their service. */
+static void
+set_counts(struct health_report *r, size_t start, size_t healthy, size_t total)
+{
+	for (size_t i = start; i < r->rows.n; i++) {
+		r->rows.item[i].healthy = healthy;
+		r->rows.item[i].total = total;
+	}
+}
+
 static int
 compare_rows(const void *left, const void *right)
 {
@@ -235,17 +281,26 @@ survey_service(struct survey *s)
 
 	if (s->failed)
 		return;
+	s->rule = q->rule;
 	r->count = healthy_count_rows(s->ctl, q, &list);
-	r->verdict = healthy_at_least(&r->count, s->request->min);
-	if (r->count.total > 0)
+	if (r->count.total > 0) {
 		get_history(s);
+		get_hints(s);
+	}
 	for (const struct json *j = first_of(list.json); j != NULL;
 	    j = j->next) {
 		struct health_row *row = add_instance(s, j);
 
-		row->healthy = r->count.healthy;
-		row->total = r->count.total;
+		if (healthy_is_hinted(&s->hints, j) &&
+		    healthy_accepts(s->ctl, &s->rule, row->state)) {
+			row->state = HEALTHY_CRITICAL;
+			row->since = 0;
+			str_set(&row->reason, HINT_REASON);
+			r->count.healthy--;
+		}
 	}
+	set_counts(r, 0, r->count.healthy, r->count.total);
+	r->verdict = healthy_at_least(&r->count, s->request->min);
 }
 
 /* ---- the overview ---- */
@@ -331,34 +386,66 @@ has_own_failure(const struct json *instance)
 	return false;
 }
 
+/* The totals count each spelling of a name separately. */
+static bool
+has_name(const struct json *instance, const char *name)
+{
+	return str_equal(text_of(json_get(instance, "Service"), "Service"), name);
+}
+
+static bool
+is_covered(const struct survey *s, const struct json *instance)
+{
+	return find_cover(s, text_of(json_get(instance, "Node"), "Node")) != NULL;
+}
+
+/* Adds what is in maintenance of a service that has no healthy instance. */
+static void
+add_drained(struct survey *s, const char *name, const struct answer *list)
+{
+	bool found = false;
+
+	for (const struct json *j = first_of(list->json); j != NULL;
+	    j = j->next) {
+		if (!has_name(j, name) ||
+		    healthy_instance_state(j) != HEALTHY_MAINTENANCE ||
+		    !healthy_stands_alone(json_get(j, "Service")))
+			continue;
+		found = true;
+		if (is_covered(s, j))
+			(void)add_instance(s, j);
+	}
+	if (found && sees_all(s, list, name)) {
+		s->report->drained++;
+		s->report->unwatched = true;
+	}
+}
+
 static void
 add_service(struct survey *s, const char *name, size_t total)
 {
-	struct health_report *r = s->report;
 	char *path = path_of(s, "/v1/health/service/", name);
-	size_t start = r->rows.n, failing = 0, excluded = 0;
+	size_t start = s->report->rows.n, failing = 0, excluded = 0;
+	struct answer list;
 
 	add_param(&path, "filter", HEALTHY_FILTER_FAILING);
-	for (const struct json *j = first_of(get(s, path).json); j != NULL;
+	list = get(s, path);
+	for (const struct json *j = first_of(list.json); j != NULL;
 	    j = j->next) {
-		/* The totals count each spelling of a name separately. */
-		if (!str_equal(text_of(json_get(j, "Service"), "Service"),
-		    name))
+		if (!has_name(j, name))
 			continue;
 		failing++;
 		excluded += !healthy_accepts(s->ctl, &s->rule,
 		    healthy_instance_state(j));
-		if (has_own_failure(j) &&
-		    find_cover(s, text_of(json_get(j, "Node"), "Node")) == NULL)
+		if (has_own_failure(j) && !is_covered(s, j))
 			inherit_maintenance(s, add_instance(s, j));
 	}
 	/* The catalog may have changed since the totals were read. */
 	if (total < failing)
 		total = failing;
-	for (size_t i = start; i < r->rows.n; i++) {
-		r->rows.item[i].healthy = total - excluded;
-		r->rows.item[i].total = total;
-	}
+	if (excluded == total)
+		add_drained(s, name, &list);
+	set_counts(s->report, start, total - excluded, total);
 }
 
 static int
@@ -421,10 +508,33 @@ add_services(struct survey *s, struct strs *names)
 	free(totals);
 }
 
+/* Lists the services of which no instance passes. */
+static void
+find_failed_services(struct survey *s, struct strs *names)
+{
+	char *some = path_of(s, "/v1/internal/ui/services", "");
+	char *all = xstrdup(some);
+	const struct json *failing, *totals;
+
+	add_param(&some, "filter", HEALTHY_FILTER_FAILING);
+	add_param(&all, "health", HEALTH_CRITICAL);
+	add_param(&all, "rows", "2147483647");
+	failing = first_of(get(s, some).json);
+	totals = first_of(get(s, all).json);
+	for (; totals != NULL; totals = totals->next) {
+		const char *name = text_of(totals, "Name");
+
+		if (url_name_is_usable(name) && healthy_seek_count(&failing,
+		    name) >= number_of(totals, "InstanceCount"))
+			strs_add(names, name);
+	}
+}
+
 static void
 add_failure_rows(struct survey *s)
 {
 	struct strs services = { 0 };
+	bool node_drained = false;
 
 	qsort(s->failures.item, s->failures.n, sizeof(*s->failures.item),
 	    compare_failures);
@@ -436,6 +546,7 @@ add_failure_rows(struct survey *s)
 		const char *name = text_of(f->check, "ServiceName");
 		const bool usable = url_name_is_usable(name);
 
+		node_drained |= str_equal(f->id, NODE_MAINTENANCE);
 		if (cover == NULL && !usable)
 			cover = find_maintenance(s, f->node, instance);
 		if (cover != NULL && cover != f->check)
@@ -445,9 +556,94 @@ add_failure_rows(struct survey *s)
 		else
 			strs_add(&services, name);
 	}
+	if (node_drained)
+		find_failed_services(s, &services);
 	if (services.n > 0)
 		add_services(s, &services);
 	strs_clear(&services);
+}
+
+/* Adds a critical row for an instance in a list of hints or changes. */
+static struct health_row *
+add_named(struct survey *s, const struct json *instance, const char *service,
+    const char *reason)
+{
+	struct health_row *row = VEC_ADD(&s->report->rows);
+
+	row->service_name = service;
+	row->node_name = text_of(instance, "Node");
+	row->id = text_of(instance, "ServiceID");
+	row->state = HEALTHY_CRITICAL;
+	row->reason = xstrdup(reason);
+	return row;
+}
+
+static bool
+is_listed(const struct survey *s, const struct json *hint)
+{
+	const struct health_report *r = s->report;
+	const char *node = text_of(hint, "Node");
+
+	for (size_t i = 0; i < r->rows.n; i++)
+		if (r->rows.item[i].state != HEALTHY_WARNING &&
+		    str_equal(r->rows.item[i].node_name, node) &&
+		    str_equal(r->rows.item[i].id, text_of(hint, "ServiceID")))
+			return true;
+	return s->failures.n > 0 && find_cover(s, node) != NULL;
+}
+
+static void
+add_hinted(struct survey *s)
+{
+	get_hints(s);
+	for (const struct json *j = first_of(s->hints.json); j != NULL;
+	    j = j->next)
+		if (!is_listed(s, j))
+			(void)add_named(s, j, text_of(j, "ServiceName"),
+			    HINT_REASON);
+}
+
+static bool
+has_service(const struct json *catalog, const char *name)
+{
+	for (const struct json *j = first_of(catalog); j != NULL; j = j->next)
+		if (strcasecmp(j->key, name) == 0)
+			return true;
+	return false;
+}
+
+/* Adds the services whose last instance has left with its host. */
+static void
+add_departed(struct survey *s)
+{
+	const struct json *history, *requests = NULL;
+	struct answer catalog = { 0 };
+	struct departed all;
+
+	history = read_history(s, DEPARTED_FILTER, DEPARTED_FOR);
+	departed_find(history, &all);
+	if (all.n > 0) {
+		catalog = get(s, path_of(s, "/v1/catalog/services", ""));
+		requests = read_history(s, "Kind == " HISTORY_REMOVAL, NULL);
+	}
+	for (size_t i = 0; i < all.n && !s->failed; i++) {
+		const char *name = text_of(all.item[i], "Service");
+		struct health_row *row;
+		bool removed;
+
+		if (has_service(catalog.json, name) ||
+		    !sees_all(s, &catalog, name))
+			continue;
+		removed = departed_on_request(all.item[i], history, requests);
+		row = add_named(s, all.item[i], name, removed ?
+		    "its host was removed from the cluster" :
+		    "its host left the cluster");
+		row->since = since_parse(text_of(all.item[i], "Time"));
+		row->departed = true;
+		row->removed = removed;
+		s->report->unwatched |= !removed;
+	}
+	free(all.item);
 }
 
 static void
@@ -465,9 +661,12 @@ survey_all(struct survey *s)
 	r->count.doubts = healthy_doubts(s->ctl, &critical, NULL);
 	if (s->failures.n > 0)
 		add_failure_rows(s);
+	add_departed(s);
+	add_hinted(s);
 	for (size_t i = 0; i < r->rows.n; i++)
-		r->critical += r->rows.item[i].state == HEALTHY_CRITICAL;
-	r->verdict = r->critical > 0 ? HEALTHY_NO :
+		r->critical += r->rows.item[i].state == HEALTHY_CRITICAL &&
+		    !r->rows.item[i].removed;
+	r->verdict = r->critical + r->drained > 0 ? HEALTHY_NO :
 	    r->count.doubts != 0 ? HEALTHY_UNKNOWN : HEALTHY_YES;
 }
 

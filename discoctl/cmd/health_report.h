@@ -14,6 +14,8 @@ struct health_row {
 	const char		*node_name, *id;
 	size_t			 healthy, total;	/* of its service */
 	enum healthy_state	 state;
+	/* The service has left with this host, on request if it is removed. */
+	bool			 departed, removed;
 	int64_t			 since;		/* see since.h */
 	char			*reason;
 };
@@ -22,6 +24,7 @@ struct health_request {
 	struct healthy_query	 query;	/* Without a service: all failures. */
 	uint64_t		 min;
 	const char		*what;	/* for errors, as in request() */
+	bool			 hints;	/* The hint "down" counts as critical. */
 	/* With an index, the first read waits up to wait_ns for a change. */
 	unsigned long long	 index;
 	int64_t			 wait_ns;
@@ -40,7 +43,10 @@ struct health_report {
 	}			 responses;
 	struct healthy_count	 count;	/* An overview has only doubts. */
 	size_t			 critical;	/* rows of an overview */
+	/* Its services that maintenance leaves without a healthy instance. */
+	size_t			 drained;
 	enum healthy_verdict	 verdict;
+	bool			 unwatched;	/* A change may not end a read. */
 	unsigned long long	 index;
 	bool			 refused;	/* A retry would fail too. */
 };

@@ -27,9 +27,8 @@ enum outcome {
 	OUTCOME_OVERRULED
 };
 
-/* Returns a path that ends with the node's name.  The caller frees it. */
-static char *
-node_path(const struct ctl *c, const char *prefix, const char *node)
+char *
+maint_node_path(const struct ctl *c, const char *prefix, const char *node)
 {
 	char	*name = escape(node), *path;
 
@@ -40,9 +39,8 @@ node_path(const struct ctl *c, const char *prefix, const char *node)
 	return path;
 }
 
-/* Returns the check with that ID, or NULL.  The catalog ignores case. */
-static const struct json *
-find_check(const struct answer *checks, const char *id)
+const struct json *
+maint_node_check(const struct answer *checks, const char *id)
 {
 	const struct json	*j;
 
@@ -58,7 +56,7 @@ read_request(const struct answer *checks, const char *service_id,
     struct maintenance_notes *notes)
 {
 	char		*id = maintenance_request_id(service_id);
-	const char	*text = text_of(find_check(checks, id), "Notes");
+	const char	*text = text_of(maint_node_check(checks, id), "Notes");
 
 	free(id);
 	return maintenance_notes_parse(text, notes);
@@ -89,7 +87,7 @@ list_services(struct ctl *c, const struct maint_change *m, struct strs *names)
 	const char		*name;
 	char			*path;
 
-	path = node_path(c, "/v1/catalog/node/", m->node);
+	path = maint_node_path(c, "/v1/catalog/node/", m->node);
 	if (request(c, "GET", path, NULL, NULL, &node) == 0)
 		all = json_get(node.json, "Services");
 	for (const struct json *j = all == NULL ? NULL : all->child; j != NULL;
@@ -114,7 +112,7 @@ send_request(struct ctl *c, const struct maint_change *m)
 	char		*path, lasts[32];
 	int		 rc;
 
-	path = node_path(c, "/v1/disco/maintenance/", m->node);
+	path = maint_node_path(c, "/v1/disco/maintenance/", m->node);
 	add_param(&path, "enable", m->enable ? "true" : "false");
 	if (*m->service_id != '\0')
 		add_param(&path, "service", m->service_id);
@@ -135,14 +133,14 @@ static enum outcome
 outcome_of(const struct answer *checks, const struct maint_change *m,
     bool visible)
 {
-	const struct json	*health = find_check(checks, SERF_HEALTH);
+	const struct json	*health = maint_node_check(checks, SERF_HEALTH);
 	char			*check_id = maintenance_check_id(m->service_id);
 	struct maintenance_notes notes;
 	bool			 pending, forgotten, enabled;
 
 	pending = read_request(checks, m->service_id, &notes);
 	forgotten = notes.version_unknown;
-	enabled = find_check(checks, check_id) != NULL;
+	enabled = maint_node_check(checks, check_id) != NULL;
 	schema_clear(&maintenance_notes_schema, &notes);
 	free(check_id);
 	if (pending && !str_equal(text_of(health, "Status"), HEALTH_CRITICAL))
@@ -162,7 +160,7 @@ await_agent(struct ctl *c, const struct maint_change *m, bool visible)
 	struct answer		 checks;
 	char			*base, *path;
 
-	base = node_path(c, "/v1/health/node/", m->node);
+	base = maint_node_path(c, "/v1/health/node/", m->node);
 	add_param(&base, "consistent", "");
 	do {
 		xasprintf(&path, "%s&index=%llu&wait=5s", base, index);
@@ -311,7 +309,7 @@ maint_node_show(struct ctl *c, const char *node)
 	struct answer	 checks;
 	struct table	*t;
 	const char	*id, *pending;
-	char		*path = node_path(c, "/v1/health/node/", node);
+	char		*path = maint_node_path(c, "/v1/health/node/", node);
 	int		 rc;
 
 	if (c->target.stale)

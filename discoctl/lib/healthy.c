@@ -6,6 +6,7 @@
 
 #include "common/acl/acl.h"
 #include "common/base/util.h"
+#include "common/types/departure.h"
 #include "common/types/names.h"
 #include "discoctl/lib/healthy.h"
 #include "discoctl/lib/permission.h"
@@ -39,6 +40,20 @@ healthy_covers_host(const struct json *check)
 	const char *id = text_of(check, "CheckID");
 
 	return str_equal(id, SERF_HEALTH) || str_equal(id, NODE_MAINTENANCE);
+}
+
+const char *
+healthy_node_failure(const struct json *check)
+{
+	return str_equal(text_of(check, "Output"), SERF_STOPPED) ?
+	    "its agent was stopped" : "the other nodes cannot reach its agent";
+}
+
+bool
+healthy_stands_alone(const struct json *service)
+{
+	return !str_equal(text_of(service, "Kind"), "connect-proxy") &&
+	    !str_equal(text_of(service, "Service"), "consul");
 }
 
 enum healthy_state
@@ -178,6 +193,34 @@ healthy_warn(struct ctl *c, unsigned doubts, const char *service)
 		fprintf(stderr, "%s may not read all nodes%s.\n", caller,
 		    service == NULL ? " and services" : "");
 	token_hint(c);
+}
+
+/* ---- hints ---- */
+
+void
+healthy_fetch_hints(struct ctl *c, const char *service, struct answer *hints)
+{
+	char *path = xstrdup("/v1/disco/hints");
+
+	if (service != NULL)
+		add_param(&path, "service", service);
+	healthy_add_target(c, &path);
+	(void)request(c, "GET", path, NULL, NULL, hints);
+	free(path);
+}
+
+bool
+healthy_is_hinted(const struct answer *hints, const struct json *row)
+{
+	const char *node = text_of(json_get(row, "Node"), "Node");
+	const char *id = text_of(json_get(row, "Service"), "ID");
+
+	for (const struct json *j = first_of(hints->json); j != NULL;
+	    j = j->next)
+		if (str_equal(text_of(j, "Node"), node) &&
+		    str_equal(text_of(j, "ServiceID"), id))
+			return true;
+	return false;
 }
 
 /* ---- the count ---- */

@@ -29,6 +29,10 @@ enum healthy_state {
 enum healthy_state healthy_check_state(const struct json *check);
 /* Returns true for the checks of a host's membership and of its maintenance. */
 bool healthy_covers_host(const struct json *check);
+/* Returns the reason for a critical serfHealth. */
+const char *healthy_node_failure(const struct json *check);
+/* Returns false for a sidecar, and for the servers' own service. */
+bool healthy_stands_alone(const struct json *service);
 /* Returns the state of a row of /v1/health/service. */
 enum healthy_state healthy_instance_state(const struct json *row);
 
@@ -64,6 +68,15 @@ unsigned healthy_doubts(struct ctl *, const struct answer *,
     const char *service);
 /* Prints a warning for each doubt on standard error. */
 void healthy_warn(struct ctl *, unsigned doubts, const char *service);
+
+/*
+ * Reads the instances of a service, or with NULL of all, whose agents give the
+ * hint "down".  A failure leaves the list empty, because older servers and Consul
+ * have none.  The caller frees the response.
+ */
+void healthy_fetch_hints(struct ctl *, const char *service, struct answer *);
+/* Returns true if that list has the row of /v1/health/service. */
+bool healthy_is_hinted(const struct answer *hints, const struct json *row);
 
 struct healthy_query {
 	const char		*service;

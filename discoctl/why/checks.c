@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/healthy.h"
 #include "discoctl/lib/installation.h"
 #include "discoctl/why/diagnose.h"
 
@@ -101,9 +102,8 @@ put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
 	size_t			 n;
 
 	if (strcmp(id, SERF_HEALTH) == 0) {
-		wb_printf(b,
-		    "%s has failed: the other nodes cannot reach its agent",
-		    text_of(check, "Node"));
+		wb_printf(b, "%s has failed: %s", text_of(check, "Node"),
+		    healthy_node_failure(check));
 		if (since_check(&f->since, check) != 0) {
 			wb_str(b, "; it has been down");
 			put_since(b, f, check);

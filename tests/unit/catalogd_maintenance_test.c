@@ -1,6 +1,6 @@
 /*
  * The agent's confirmation of a request for maintenance, against a real store.
- * The test stands in for the route to the servers.
+ * The test replaces the route to the servers.
  */
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/catalogd_maintenance.h"
