@@ -236,10 +236,12 @@ host_cache_new(struct ev *ev, host_lookup_fn *lookup, void *arg)
 void
 host_cache_free(struct host_cache *cache)
 {
+	struct host_entry	*e, *next;
+
 	if (cache == NULL)
 		return;
-	while (!TAILQ_EMPTY(&cache->by_use))
-		entry_free(cache, TAILQ_FIRST(&cache->by_use));
+	TAILQ_FOREACH_SAFE(e, &cache->by_use, by_use, next)
+		entry_free(cache, e);
 	limit_free(cache->lookups);
 	ev_timer_free(cache->start_timer);
 	free(cache);
