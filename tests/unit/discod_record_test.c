@@ -12,6 +12,7 @@
 #include "common/base/file.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "discod/config/denial.h"
 #include "discod/config/record.h"
 #include "tests/unit/discod_config_got.h"
 
@@ -402,6 +403,23 @@ START_TEST(a_lost_block_gives_no_token_more_permissions)
 }
 END_TEST
 
+START_TEST(a_secure_cluster_closes_until_a_key_or_an_undo)
+{
+	const char *record = "{\"version\": 1, \"denial\": {\"by_phase\": true}}";
+
+	ck_assert_int_eq(mkdir("data", 0755), 0);
+	put("data/" RECORD_FILE, record);
+	START_CLOSED("-server");
+	denial_forget_phase("data");
+	START_CLOSED("-server");
+	put("data/" RECORD_FILE, record);
+	denial_forget_phase("data");
+	START_OPEN("-server");
+	put("data/" RECORD_FILE, record);
+	START_OPEN("-server -hcl secure=false");
+}
+END_TEST
+
 #define SETTING(key, value) "{\"file\": \"/gone.hcl\", \"key\": \"acl." key \
 	"\", \"values\": [\"" value "\"]}"
 #define ENABLED		SETTING("enabled", "true")
@@ -691,6 +709,7 @@ main(void)
 	tcase_add_test(tc, a_pipe_is_read_once);
 	tcase_add_loop_test(tc, no_omission_opens_a_server, 0, NELEM(omissions));
 	tcase_add_test(tc, a_lost_block_gives_no_token_more_permissions);
+	tcase_add_test(tc, a_secure_cluster_closes_until_a_key_or_an_undo);
 	tcase_add_test(tc, an_old_record_is_closed_only_with_acls);
 	tcase_add_loop_test(tc, access_depends_only_on_the_files_and_on_a_past_denial,
 	    0, 4);
