@@ -271,11 +271,30 @@ is_deny(const struct values *v, enum key key)
 	return str_equal(v_str(v, key), "deny");
 }
 
+static bool
+is_deny_alone(const struct values *v)
+{
+	return !v_set(v, KEY_ACL_ENABLED) && is_deny(v, KEY_ACL_DEFAULT);
+}
+
 bool
 protections_deny_in_vain(const struct values *v)
 {
-	return v_bool(v, KEY_SERVER) && !v_set(v, KEY_ACL_ENABLED) &&
-	    is_deny(v, KEY_ACL_DEFAULT);
+	return v_bool(v, KEY_SERVER) && is_deny_alone(v);
+}
+
+void
+protections_check_acls(struct config *c, bool validate)
+{
+	const struct values	*v = c->values;
+	const char		*where = v_where(v, KEY_ACL_DEFAULT);
+
+	if (protections_deny_in_vain(v))
+		warning(&c->warnings, where, DENY_IN_VAIN);
+	else if (validate && !v_set(v, KEY_SERVER) && is_deny_alone(v))
+		warning(&c->warnings, where, "acl.default_policy is deny, but "
+		    "acl.enabled is not set; a server creates no cluster from "
+		    "this configuration");
 }
 
 static bool

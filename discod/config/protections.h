@@ -27,6 +27,8 @@ void protections_explain_lost(const struct config *c, struct strs *lines);
 			"is not set; every request is allowed"
 /* Returns true if a server has the default policy deny, but no acl.enabled. */
 bool protections_deny_in_vain(const struct values *);
+/* Warns of that.  A validation may lack the option that makes a server. */
+void protections_check_acls(struct config *c, bool validate);
 
 /*
  * Adds the keys of ACLs and TLS that need a restart, and to which the new values
