@@ -26,6 +26,7 @@
 /* Counted besides the texts.  Versions before 0.8 count 72, and one text less. */
 #define ROW_BYTES	71
 #define TEXT_MAX_LEN	200	/* bytes of an output's first line, a reason */
+#define BLANKS		" \t\r\n"
 
 /* The texts of a row, which stand behind it one after the other. */
 static const size_t texts[] = {
@@ -311,7 +312,7 @@ first_line(const char *text)
 	const char	*from = str_or(text, "");
 	size_t		 n;
 
-	from += strspn(from, " \t\r\n");
+	from += strspn(from, BLANKS);
 	n = strcspn(from, "\r\n");
 	if (n > TEXT_MAX_LEN)
 		n = utf8_good(from, TEXT_MAX_LEN);
@@ -402,6 +403,36 @@ history_check(struct store *s, uint64_t index, const struct check_row *c,
 		r.why = NULL;
 	}
 	note(s, index, &r, !maint && to != NULL, ch);
+}
+
+/* Returns true if the check's last row shows it as new and without a result. */
+static bool
+awaits_result(struct history *h, const struct check_row *c)
+{
+	struct past_thing	*t, want = { .kind = TEXT(HISTORY_CHECK),
+				    .node = c->node->n.node,
+				    .id = TEXT(str_or(c->c.check_id, "")) };
+	struct history_row	 last;
+
+	if ((t = RB_FIND(past_things, &h->things, &want)) == NULL)
+		return false;
+	row_show(TAILQ_LAST(&t->rows, past_rows), &last);
+	return str_empty(last.from) && str_empty(last.why) &&
+	    str_equal(last.to, HEALTH_CRITICAL);
+}
+
+/* A new check is critical already, so its first failure changes only this. */
+void
+history_check_output(struct store *s, uint64_t index, const struct check_row *c,
+    struct changes *ch)
+{
+	const char	*output = str_or(c->c.output, "");
+
+	if (s->level.level >= LEVEL_FIRST_FAILURE &&
+	    str_equal(c->c.status, HEALTH_CRITICAL) &&
+	    output[strspn(output, BLANKS)] != '\0' &&
+	    awaits_result(&s->history, c))
+		history_check(s, index, c, NULL, HEALTH_CRITICAL, ch);
 }
 
 void

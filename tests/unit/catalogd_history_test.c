@@ -550,6 +550,36 @@ START_TEST(only_real_changes_of_tags_queries_and_entries_are_told)
 }
 END_TEST
 
+static void
+deploy_badly(struct past *p, unsigned level)
+{
+	past_setup(p);
+	reach_level(p, level);
+	service_comes(p, "n", "w");
+	check_is(p, "n", "c", "w", "critical", "");
+	check_is(p, "n", "c", "w", "critical", "\n");
+	check_is(p, "n", "c", "w", "critical", "refused");
+	check_is(p, "n", "c", "w", "critical", "");
+	check_is(p, "n", "c", "w", "critical", "timeout");
+}
+
+START_TEST(the_first_failure_of_a_new_check_has_one_row)
+{
+	struct past p;
+
+	deploy_badly(&p, LEVEL_FIRST_FAILURE);
+	ck_lines(&p, "service n w  >registered /\n"
+	    "check n w c >critical /\n"
+	    "check n w c >critical refused/\n");
+	teardown(&p.f);
+
+	deploy_badly(&p, version_to_level("1.2"));
+	ck_lines(&p, "service n w  >registered /\n"
+	    "check n w c >critical /\n");
+	teardown(&p.f);
+}
+END_TEST
+
 START_TEST(the_rows_are_those_of_1_1_while_a_server_has_it)
 {
 	struct past p;
@@ -611,5 +641,6 @@ UNIT_MAIN("catalogd_history", changes_are_told_with_their_causes,
     a_service_pushes_out_only_its_own_rows,
     the_oldest_rows_go_while_a_server_is_older,
     only_real_changes_of_tags_queries_and_entries_are_told,
+    the_first_failure_of_a_new_check_has_one_row,
     the_rows_are_those_of_1_1_while_a_server_has_it,
     busy_tags_push_out_nothing_but_tags, rows_go_when_they_are_too_old)

@@ -248,6 +248,7 @@ on_pulse(void *arg)
 {
 	struct server *srv = arg;
 
+	history_note_pause(srv, ev_now(srv->ev) - srv->awake_ms);
 	notice_pause(srv);
 	ev_timer_set(srv->pulse, PULSE_MS);
 }

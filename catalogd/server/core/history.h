@@ -7,6 +7,7 @@
 #define CATALOGD_SERVER_CORE_HISTORY_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct acl;
 struct cause;
@@ -16,6 +17,8 @@ struct wbuf;
 
 /* Call this when the server gains or loses leadership. */
 void history_set_established(struct server *, bool);
+/* On the leader, records a gap if the loop has not run for a long time. */
+void history_note_pause(struct server *, uint64_t ms);
 /* On the leader, proposes the retention time if it has to change. */
 void history_review(struct server *);
 /* Returns true if history is being recorded.  It may call history_review(). */
