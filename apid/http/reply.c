@@ -246,6 +246,8 @@ reply_bool(struct request *r, bool yes)
 	reply_done(r, 200);
 }
 
+#define DEADLINE_REACHED ERR_CALL_PREFIX "i/o deadline reached"
+
 /* The status that Consul's HTTP layer gives an error by its text. */
 static unsigned
 status_of(const char *error)
@@ -268,6 +270,17 @@ shown(const struct request *r, const char *error)
 	return (int)(r->explain ? strlen(error) : err_brief_length(error));
 }
 
+/* Returns true if a write that fails in this way may have been applied. */
+static bool
+may_have_applied(enum call_status status, const char *error)
+{
+	if (status == CALL_TIMEOUT || status == CALL_LOST)
+		return true;
+	/* A server that forwards a call passes its own timeout on as text. */
+	return err_is_path_lost(error) || err_is_leadership_lost(error) ||
+	    err_is_timeout(error) || strstr(error, DEADLINE_REACHED) != NULL;
+}
+
 void
 reply_failure(struct request *r, enum call_status status, const char *error)
 {
@@ -277,6 +290,8 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 	/* With a new connection, the caller may reach another server. */
 	if (r->asker.other_host && err_is_no_leader(error))
 		add_header(r, "Connection", "close");
+	if (r->explain && may_have_applied(status, error))
+		add_header(r, "X-Disco-Result", "unknown");
 	switch (status) {
 	case CALL_OK:
 	case CALL_ERROR:
@@ -295,8 +310,7 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 			    shown(r, error), error);
 		return;
 	case CALL_TIMEOUT:
-		reply_text(r, 500, ERR_CALL_PREFIX "i/o deadline "
-		    "reached");
+		reply_text(r, 500, DEADLINE_REACHED);
 		return;
 	case CALL_LOST:
 		/* What Consul says of a server that went in the middle. */
