@@ -10,6 +10,7 @@ import told
 
 BASE = "http://127.0.0.1:8500"
 KEYS = {"Tab": "\ue004", "Enter": "\ue007", "Escape": "\ue00c"}
+CONTROL = "\ue009"
 
 
 def call(method, path, body=None, port=9515):
@@ -37,6 +38,17 @@ def network_settled():
     if "state UP" not in ip("link", "show", "eth0"):
         return False
     return not ip("-6", "address", "show", "lo") or bool(ip("-6", "address", "show", "eth0", "-tentative"))
+
+
+def key_actions(names):
+    """A name is one of KEYS, a combination such as "Ctrl+z", or else text to type."""
+    actions = []
+    for n in names:
+        chords = [CONTROL + n[-1]] if n.startswith("Ctrl+") else KEYS.get(n, n)
+        for chord in chords:
+            actions += [{"type": "keyDown", "value": k} for k in chord]
+            actions += [{"type": "keyUp", "value": k} for k in reversed(chord)]
+    return [{"type": "key", "id": "k", "actions": actions}]
 
 
 class Browser:
@@ -74,11 +86,7 @@ class Browser:
         return call("POST", self.at + "/execute/sync", {"script": code, "args": list(args)})
 
     def keys(self, *names):
-        actions = []
-        for n in names:
-            for k in [KEYS[n]] if n in KEYS else n:
-                actions += [{"type": "keyDown", "value": k}, {"type": "keyUp", "value": k}]
-        call("POST", self.at + "/actions", {"actions": [{"type": "key", "id": "k", "actions": actions}]})
+        call("POST", self.at + "/actions", {"actions": key_actions(names)})
 
     def size(self, width, height):
         call("POST", self.at + "/window/rect", {"width": width, "height": height})

@@ -1,7 +1,7 @@
 /*
  * What the views of tokens, policies, roles and intentions share, and "acl explain".
  */
-import { follow, get, here, isHome, known, path, request, send, watch } from "./api.js";
+import { ApiError, follow, get, here, isHome, known, path, watch } from "./api.js";
 import { actionDialog, failure, infoDialog } from "./dialog.js";
 import { compare, el, hash, put } from "./dom.js";
 import { guard } from "./permissions.js";
@@ -16,7 +16,8 @@ const PERMISSIONS = ["key", "service", "node", "intention", "session", "agent", 
 
 /**
  * @typedef {import("./widgets.js").Content} Content
- * @typedef {{ noun: string, plural: string, summary: string, id: (row: any) => string, name: (row: any) => string }} Kind
+ * @typedef {{ noun: string, plural: string, summary: string, id: (row: any) => string, name: (row: any) => string,
+ *     linksTo: string[] }} Kind linksTo has the plurals of the kinds whose names appear in its rows.
  * @typedef {{ ID: string, Name: string }} Link
  * @typedef {(where: string, params?: object) => Promise<any>} Read
  * @typedef {object} Grants What a token or a role has.
@@ -36,8 +37,18 @@ export const identities = g => [
 /** @param {string} view @param {Link[] | undefined} all @param {string} [prefix] @returns {HTMLElement[]} */
 export const links = (view, all, prefix = "") => (all ?? []).map(l => el("a", { class: "tag", href: hash(view, l.ID) }, prefix + l.Name));
 
+/** @returns {import("./permissions.js").Need} */
+export const aclWrite = () => ["acl", ""];
+
+/**
+ * Returns a token, policy or role, or null.  The API reports most missing ones as a denial.
+ * @param {Read} read @param {string} where @returns {Promise<any>}
+ */
+const find = (read, where) => read(where).catch(error =>
+	error instanceof ApiError && error.message.includes("ACL not found") ? null : Promise.reject(error));
+
 /** @param {string} label @param {() => unknown} edit @returns {HTMLButtonElement} */
-export const editButton = (label, edit) => guard(button(label, edit, "primary"), ["acl", ""]);
+export const editButton = (label, edit) => guard(button(label, edit, "primary"), aclWrite());
 
 /** @param {Kind} kind @param {string} id @param {...Content} effect @returns {HTMLButtonElement} */
 export const deleteButton = ({ noun, plural }, id, ...effect) => guard(button("Delete", () => actionDialog({
@@ -45,12 +56,14 @@ export const deleteButton = ({ noun, plural }, id, ...effect) => guard(button("D
 	body: el("p", {}, effect, " You cannot undo this."),
 	label: "Delete",
 	danger: true,
-	async run() {
-		await send("DELETE", path("acl", noun, id), { params: LOCAL });
-		location.hash = "#/" + plural;
+	async run(commit, go) {
+		const where = path("acl", noun, id);
+
+		await commit("DELETE", where, { params: LOCAL, applied: async read => await find(read, where) === null });
+		go("#/" + plural);
 		return "Deleted the " + noun + ".";
 	},
-}), "danger"), ["acl", ""]);
+}), "danger"), aclWrite());
 
 /** @param {string} word @returns {string} */
 const capitalized = word => word[0].toUpperCase() + word.slice(1);
@@ -103,13 +116,24 @@ async function aclsEnabled(v) {
 }
 
 /**
+ * Watches the list of a kind.  Its index does not change when a linked policy or role is renamed or deleted.
+ * @param {import("./widgets.js").View} v @param {Kind} kind @param {(all: any[]) => void} fn
+ */
+function watchList(v, { plural, linksTo }, fn) {
+	const refresh = watch(path("acl", plural), fn, { ...v, params: LOCAL });
+
+	for (const other of linksTo)
+		pollingRead(v.signal, refresh)(path("acl", other)).catch(() => {});
+}
+
+/**
  * The view of all tokens, policies or roles.
  * @template Row
  * @param {import("./widgets.js").View} v @param {Kind} kind @param {() => unknown} create
  * @param {(row: Row) => string} matches @param {import("./widgets.js").Column<Row>[]} columns Those after the name.
  */
-export async function aclList(v, { noun, plural, summary, id, name }, create, matches, columns) {
-	const add = editButton("New " + noun, create);
+export async function aclList(v, kind, create, matches, columns) {
+	const { noun, plural, summary, id, name } = kind, add = editButton("New " + noun, create);
 
 	add.hidden = true;
 	v.main.append(heading({ title: capitalized(plural), summary, actions: add }));
@@ -118,10 +142,10 @@ export async function aclList(v, { noun, plural, summary, id, name }, create, ma
 	const rows = filteredList(v, { noun, plural, key: id, matches, none: "Select New " + noun + " to create one.",
 		columns: [{ name: capitalized(noun), cell: row => el("a", { href: hash(plural, id(row)) }, name(row)) }, ...columns] });
 
-	watch(path("acl", plural), (/** @type {Row[]} */ all) => {
+	watchList(v, kind, (/** @type {Row[]} */ all) => {
 		add.hidden = false;
 		rows.set(all.sort((a, b) => compare(name(a), name(b))));
-	}, { ...v, params: LOCAL });
+	});
 }
 
 /**
@@ -150,8 +174,8 @@ const pollingRead = (signal, changed) => (where, params) => new Promise((resolve
  * @param {(row: Row, read: Read, signal: AbortSignal) => Promise<{ summary?: string, actions: Content, content: Content }>} describe
  *     The page is drawn again when the row or a result of read() changes.  That aborts the signal.
  */
-export async function aclPage(v, { noun, plural, id, name }, describe) {
-	const wanted = v.rest.join("/"), title = capitalized(noun);
+export async function aclPage(v, kind, describe) {
+	const { noun, plural, id, name } = kind, wanted = v.rest.join("/"), title = capitalized(noun);
 	const parents = /** @type {[string, string][]} */ ([[capitalized(plural), "#/" + plural]]);
 	const top = el("div", {}, heading({ title, parents })), about = el("div", {}, loading());
 	let latest = "", drawn = new AbortController();
@@ -175,33 +199,47 @@ export async function aclPage(v, { noun, plural, id, name }, describe) {
 		return;
 	v.main.append(about);
 	v.signal.addEventListener("abort", () => drawn.abort());
-	watch(path("acl", plural), (/** @type {Row[]} */ all) => {
+	watchList(v, kind, (/** @type {Row[]} */ all) => {
 		const row = all.find(r => id(r) === wanted), text = JSON.stringify(row);
 
 		if (text !== latest)
 			draw(row);
 		latest = text;
-	}, { ...v, params: LOCAL });
+	});
 }
 
-/**
- * Reads a token, policy or role again before an update, because the API has no
- * check-and-set for them.  Throws if it has changed since the edit began.
- * @param {string} where @param {number} index @returns {Promise<object>}
- */
-export async function readUnchanged(where, index) {
-	const current = await get(where, { params: LOCAL });
+/** @param {string | Link[] | null | undefined} value @returns {string} A field in a form that can be compared. */
+const comparable = value => Array.isArray(value) ? value.map(l => l.ID).sort().join() : value ?? "";
 
-	if (current?.ModifyIndex !== index)
+/**
+ * Creates or updates a token, policy or role.  The API has no check-and-set for them, so an
+ * update reads the object again, and throws if it has changed since the edit began.
+ * @param {import("./write.js").Commit} commit @param {Kind} kind
+ * @param {{ ModifyIndex: number } | null} old null creates one.
+ * @param {Record<string, any>} changes A new token must have its AccessorID, so that a repeated request creates no second one.
+ * @returns {Promise<{ stored: any, warning?: string | null }>}
+ */
+export async function store(commit, { noun, id }, old, changes) {
+	const target = old === null ? path("acl", noun) : path("acl", noun, id(old));
+	const where = old !== null ? target : id(changes) ? path("acl", noun, id(changes)) : path("acl", noun, "name", changes.Name);
+	const before = id(changes) ? null : await find(route => get(route, { params: LOCAL }), where);
+	const fields = ["Name", "Description", "Rules", "Policies", "Roles"].filter(f => f in changes);
+	/** @type {any} */
+	let found;
+
+	if (old !== null && before?.ModifyIndex !== old.ModifyIndex)
 		throw new Error("Not saved: another client changed this while you were editing. Copy your text, cancel, and edit again.");
-	return current;
-}
+	const response = await commit("PUT", target, {
+		params: LOCAL,
+		body: JSON.stringify({ ...old && before, ...changes, SecretID: undefined }),
+		async applied(read) {
+			found = await find(read, where);
+			return found !== null && found.ModifyIndex !== before?.ModifyIndex && fields.every(f => comparable(found[f]) === comparable(changes[f]));
+		},
+	});
 
-/**
- * Creates or updates a token, policy or role.
- * @param {string} where @param {object} object @returns {ReturnType<typeof request>}
- */
-export const store = (where, object) => request("PUT", where, { params: LOCAL, body: JSON.stringify(object) });
+	return response === null ? { stored: found } : { stored: JSON.parse(response.text), warning: response.headers.get("X-Disco-Warning") };
+}
 
 /**
  * Returns a form that puts a question to the API, and keeps the verdict current until the user

@@ -5,11 +5,12 @@
  * catalog's API is for nodes whose agent is dead, and for nodes without an agent.
  * For maintenance on another node, the servers store a request that its agent applies.
  */
-import { chosen, get, here, isHome, path, send } from "./api.js";
+import { chosen, get, here, isHome, path } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { guard } from "./permissions.js";
 import { shellOperand, shellWord } from "./shell.js";
+import { MAINTENANCE_REQUEST } from "./status.js";
 import { button, code, field, input } from "./widgets.js";
 
 const MEMBER_ALIVE = 1;
@@ -17,6 +18,7 @@ const LEASE_NODE = "_lease.";	/* how the names of the nodes that hold leases beg
 
 /** @typedef {{ CheckID: string, Status: string, Notes?: string }} Check */
 /** @typedef {import("./widgets.js").Content} Content */
+/** @typedef {import("./write.js").Commit} Commit */
 
 const isLocal = (/** @type {string} */ node) => isHome() && node === here.node;
 const agentCheck = (/** @type {Check[]} */ checks) => checks.find(c => c.CheckID === "serfHealth");
@@ -28,10 +30,14 @@ const hasLiveAgent = (/** @type {Check[]} */ checks) => agentCheck(checks)?.Stat
  * @param {Check[]} checks @param {string} id @returns {boolean | undefined}
  */
 function pendingRequest(checks, id) {
-	const notes = checks.find(c => c.CheckID === "_maintenance_request:" + id)?.Notes;
+	const notes = checks.find(c => c.CheckID === MAINTENANCE_REQUEST + id)?.Notes;
 
 	return notes === undefined ? undefined : /"Enable":\s*true/.test(notes);
 }
+
+/** @param {Check[]} checks @param {string} id @returns {boolean} A pending request counts. */
+const inMaintenance = (checks, id) => pendingRequest(checks, id) ??
+	checks.some(c => c.CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
 
 /** @param {Error} error @returns {never} */
 function explainOldServers(error) {
@@ -43,16 +49,18 @@ function explainOldServers(error) {
 }
 
 /**
- * @param {string} node @param {string} id The instance, or "" for the node.
+ * @param {Commit} commit @param {string} node @param {string} id The instance, or "" for the node.
  * @param {boolean} enable @param {string} reason @returns {Promise<string>} The message of success.
  */
-async function setMaintenance(node, id, enable, reason) {
-	const params = { enable, reason };
+async function setMaintenance(commit, node, id, enable, reason) {
+	const params = { enable, reason }, checks = isLocal(node) ? path("agent", "checks") : path("health", "node", node);
+	/** @param {import("./write.js").Read} read */
+	const applied = async read => inMaintenance(Object.values(await read(checks)), id) === enable;
 
 	if (isLocal(node))
-		await send("PUT", id ? path("agent", "service", "maintenance", id) : path("agent", "maintenance"), { params });
+		await commit("PUT", id ? path("agent", "service", "maintenance", id) : path("agent", "maintenance"), { params, applied });
 	else
-		await send("PUT", path("disco", "maintenance", node), { params: { ...params, ...id && { service: id } } }).catch(explainOldServers);
+		await commit("PUT", path("disco", "maintenance", node), { params: { ...params, ...id && { service: id } }, applied }).catch(explainOldServers);
 	return "Maintenance of " + (id || node) + (enable ? " has started." : isLocal(node) ? " has ended." : " ends when the agent confirms it.");
 }
 
@@ -62,8 +70,9 @@ async function setMaintenance(node, id, enable, reason) {
  * @returns {Content}
  */
 function maintenanceButton(node, checks, instance) {
-	const id = instance?.ID ?? "", pending = pendingRequest(checks, id);
-	const enabled = pending ?? checks.some(c => c.CheckID === (instance ? "_service_maintenance:" + id : "_node_maintenance"));
+	const id = instance?.ID ?? "", pending = pendingRequest(checks, id), enabled = inMaintenance(checks, id);
+	/** @type {import("./permissions.js").Need} */
+	const need = instance && isLocal(node) ? ["service", instance.Service] : ["node", node];
 	const label = enabled ? "End maintenance" : "Start maintenance", affected = instance ? "this instance" : "the services of this node";
 
 	function confirm() {
@@ -77,11 +86,12 @@ function maintenanceButton(node, checks, instance) {
 			isLocal(node) || hasLiveAgent(checks) ? null : el("p", {}, "The node is down. Its agent applies the request when it returns.")],
 			label,
 			danger: !enabled,
-			run: () => setMaintenance(node, id, !enabled, reason.value),
+			need: () => need,
+			run: commit => setMaintenance(commit, node, id, !enabled, reason.value),
 		});
 	}
 
-	return [guard(button(label, confirm), instance && isLocal(node) ? ["service", instance.Service] : ["node", node]),
+	return [guard(button(label, confirm), need),
 		pending === undefined ? null : el("p", { class: "hint" }, "The agent has not confirmed the " + (pending ? "start" : "end") + " yet.")];
 }
 
@@ -98,7 +108,7 @@ function remoteButton(node, commands) {
 /**
  * @param {string} name
  * @param {Content} effect
- * @param {() => Promise<unknown>} deregister
+ * @param {(commit: Commit) => Promise<unknown>} deregister
  * @returns {HTMLButtonElement}
  */
 function deregisterButton(name, effect, deregister) {
@@ -107,34 +117,45 @@ function deregisterButton(name, effect, deregister) {
 		body: el("p", {}, effect),
 		label: "Deregister",
 		danger: true,
-		async run() {
-			await deregister();
+		async run(commit) {
+			await deregister(commit);
 			return "Deregistered " + name + ".";
 		},
 	}), "danger");
 }
 
-/** @param {{ Node: string, ServiceID?: string }} what */
-const deregisterInCatalog = (what, dc = chosen()) =>
-	send("PUT", path("catalog", "deregister"), { params: { dc }, body: JSON.stringify(what) });
+/**
+ * Returns the test of whether the catalog lacks an instance, or without an ID its node.
+ * @param {string} node @param {string} [id] @returns {import("./write.js").Change["applied"]}
+ */
+const isGone = (node, id) => async read => {
+	const found = await read(path("catalog", "node", node));
+
+	return found === null || (id !== undefined && !Object.keys(found.Services).includes(id));
+};
+
+/** @param {Commit} commit @param {{ Node: string, ServiceID?: string }} what */
+const deregisterInCatalog = (commit, what, dc = chosen()) =>
+	commit("PUT", path("catalog", "deregister"), { params: { dc }, body: JSON.stringify(what), applied: isGone(what.Node, what.ServiceID) });
 
 /**
  * The leader would register a failed member again, so it must leave the pool first.
  * The leader then deregisters it too, but with ACLs only after a delay.
- * @param {string} node
+ * @param {Commit} commit @param {string} node
  */
-async function removeNode(node) {
+async function removeNode(commit, node) {
 	const dc = chosen();		/* the user may choose another one between the requests */
-	/** @type {{ Name: string, Status: number }[]} */
-	const members = isHome() ? await get(path("agent", "members")) : [];
-	const member = members.find(m => m.Name === node);
+	const route = path("agent", "members");
+	/** @param {{ Name: string, Status: number }[]} members */
+	const find = members => members.find(m => m.Name === node);
+	const member = isHome() ? find(await get(route)) : undefined;
 
 	if (member?.Status === MEMBER_ALIVE)
 		throw new Error("Not deregistered: the agent on " + node + " is running.");
 	if (member === undefined)
-		return deregisterInCatalog({ Node: node }, dc);
-	await send("PUT", path("agent", "force-leave", node), { params: { prune: "" } });
-	return deregisterInCatalog({ Node: node }, dc).catch(() => null);
+		return deregisterInCatalog(commit, { Node: node }, dc);
+	await commit("PUT", path("agent", "force-leave", node), { params: { prune: "" }, applied: async read => find(await read(route)) === undefined });
+	return deregisterInCatalog(commit, { Node: node }, dc).catch(() => null);
 }
 
 /** @param {string} node @param {Check[]} checks @returns {HTMLButtonElement} */
@@ -149,7 +170,7 @@ function nodeButton(node, checks) {
 			el("pre", {}, "discoctl force-leave -prune " + shellOperand(node))));
 	return deregisterButton(node, ["This removes the node and all its services and checks from the catalog.", hasAgent ?
 		" It also removes the node from the member list and, if it is a server, from the Raft configuration. " +
-		"The node returns if its agent joins again." : ""], () => removeNode(node));
+		"The node returns if its agent joins again." : ""], commit => removeNode(commit, node));
 }
 
 /**
@@ -182,15 +203,16 @@ function instanceButton(node, { ID: id, Service: service }, checks) {
 			el("pre", {}, commands.map(c => "discoctl " + c).join("\n"))));
 	if (node.startsWith(LEASE_NODE))
 		return deregisterButton(id, "This ends the lease of the instance. It returns if its process registers it again.",
-			() => send("PUT", path("disco", "lease", "deregister", service + "/" + id)));
+			commit => commit("PUT", path("disco", "lease", "deregister", service + "/" + id), { applied: isGone(node, id) }));
 	if (isLocal(node))
 		return deregisterButton(id, "This removes the instance and its checks from this agent. " +
 			"If a configuration file defines it, it returns when the agent reloads.",
-		() => send("PUT", path("agent", "service", "deregister", id)));
+		commit => commit("PUT", path("agent", "service", "deregister", id),
+			{ applied: async read => !Object.keys(await read(path("agent", "services"))).includes(id) }));
 	if (hasLiveAgent(checks))
 		return remoteButton(node, commands);
 	return deregisterButton(id, ["This removes the instance on ", code(node), " and its checks from the catalog.",
-		hasAgent ? " It returns if the node's agent starts again." : ""], () => deregisterInCatalog({ Node: node, ServiceID: id }));
+		hasAgent ? " It returns if the node's agent starts again." : ""], commit => deregisterInCatalog(commit, { Node: node, ServiceID: id }));
 }
 
 /**

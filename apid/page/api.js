@@ -4,10 +4,12 @@
  * comes when something has changed; it ends when its view is left.
  *
  * A browser has six connections for all its tabs of an agent.  The reads of a tab
- * leave two of them to the heartbeat and to writes, and a hidden tab holds none.
+ * leave two of them to the heartbeat and to writes, and only one tab holds any for long.
  */
+import { observeClock } from "./clock.js";
 import { dependency, forgetLink, whileWriting } from "./freshness.js";
 import { reader } from "./rows.js";
+import { mayBlock } from "./windows.js";
 
 const PAUSE_MS = 1000;		/* after an error, doubled up to the next */
 const PAUSE_MAX_MS = 4000;
@@ -19,6 +21,7 @@ const WAIT_MS = 60000;		/* of a blocking query */
 const PROBE_MS = 3000, READ_MS = 30000, WRITE_MS = 60000;	/* time limits; see fetchWithin() */
 const SLOW_BODY_MS = 500;	/* a body that takes longer may delay other responses */
 export const HIDDEN_MS = 10000;	/* between two polls of a hidden tab */
+const BEHIND_MS = 2000;		/* the same for a visible one that may not block */
 const BAD_NAME = "The UI cannot use this name, because the HTTP API does not accept it in a URL.";
 const GAP_MS = 1000;		/* between two changes that are shown */
 const SHARE = 20;		/* of its time the page asks and draws one part of so many */
@@ -29,6 +32,7 @@ let token = null;		/* of access control: nowhere else than here */
 let onRefusal = () => {};
 let instead = null;		/* who answers while no server leads */
 let turn = new AbortController();	/* aborted by restartReads() */
+let user = new AbortController();	/* aborted by endSession() */
 let congested = 0;		/* when a part of a slow body last arrived */
 let reads = 0;			/* that have a connection */
 const queue = [];		/* wakes the others */
@@ -67,6 +71,25 @@ export function useToken(secret) {
 	restartReads();
 }
 
+/* Drops the responses that are under way, because they belong to the previous token. */
+export function endSession() {
+	user.abort();
+	user = new AbortController();
+}
+
+/** @returns {AbortSignal} endSession() aborts it. */
+export const session = () => user.signal;
+
+/**
+ * Returns a promise that never settles if the session ends first.  That stops an action between its steps.
+ * @template T @param {Promise<T>} promise @returns {Promise<T>}
+ */
+function inSession(promise) {
+	const { signal } = user;
+
+	return promise.finally(() => signal.aborted ? new Promise(() => {}) : null);
+}
+
 export const currentToken = () => token;
 export const hasToken = () => token !== null;
 
@@ -92,6 +115,7 @@ export function restartReads() {
 	old.abort();
 }
 document.addEventListener("visibilitychange", restartReads);
+addEventListener("windowchange", restartReads);
 
 /*
  * Returns a route, whose last part may be any name.  A browser would resolve "."
@@ -142,14 +166,25 @@ async function url(where, params) {
 }
 
 export class ApiError extends Error {
-	constructor(status, text) {
+	/* unknown: the request may have been applied nevertheless. */
+	constructor(status, text, unknown = false) {
 		super(text || "status " + status);
 		this.status = status;
+		this.unknown = unknown;
 	}
 }
 
-/* The agent sends no text if a path has control characters. */
-const errorOf = ({ status, text }) => new ApiError(status, text || (status === 400 ? BAD_NAME : ""));
+/*
+ * The agent sends no text if a path has control characters.  Its HTTP library and
+ * proxies send pages of HTML.  A proxy that loses the agent responds with 502 or 504.
+ */
+function errorOf({ status, headers, text }) {
+	const fallback = status === 400 && text === "" ? BAD_NAME :
+		[413, 414, 431].includes(status) ? "The request is too long. Shorten the text that you have entered." : "";
+
+	return new ApiError(status, (/^\s*</.test(text) ? "" : text) || fallback,
+		headers.get("X-Disco-Result") === "unknown" || status === 502 || status === 504);
+}
 
 /* A key's flags have 64 bits, which JSON.parse() would round.  They become a string. */
 const exactFlags = json => json.replace(/([{,]\s*"Flags":\s*)(\d+)/g, '$1"$2"');
@@ -204,8 +239,9 @@ async function fetchWithin(ms, address, { signal, restart, ...options }) {
 	}
 	try {
 		/* The browser's cache would put secrets on its disk. */
-		const r = await fetch(address, { ...options, cache: "no-store", signal: request.signal });
+		const sent = Date.now(), r = await fetch(address, { ...options, cache: "no-store", signal: request.signal });
 
+		observeClock(r.headers.get("Date"), sent);
 		restart?.removeEventListener("abort", abort);
 		clearTimeout(timer);
 		timer = setTimeout(expire, ms);
@@ -222,10 +258,10 @@ async function fetchWithin(ms, address, { signal, restart, ...options }) {
  * { text, index, partial, totals }; the text is JSON, null where there is nothing
  * (404).  partial: ACLs may have hidden entries.
  */
-async function read(where, ms, { params = {}, signal, restart, accept = [] }) {
+async function read(where, ms, { params = {}, signal, restart, accept = [], secret = token }) {
 	/* A token goes in a header, because URLs are logged.  A redirect would lead to another name. */
 	const r = await fetchWithin(ms, await url(where, params), { signal, restart, redirect: where.includes("%2F") ? "manual" : "follow",
-		headers: token === null ? {} : { "X-Consul-Token": token } });
+		headers: secret === null ? {} : { "X-Consul-Token": secret } });
 	const missing = r.status === 404 || r.type === "opaqueredirect";
 
 	if (!r.ok && !missing && !accept.includes(r.status))
@@ -260,7 +296,7 @@ export async function getPage(where, options = {}) {
 	const restart = turn.signal;
 
 	try {
-		const a = await answer(where, { ...options, restart });
+		const a = await inSession(answer(where, { ...options, restart }));
 
 		return [JSON.parse(a.text), parseTotals(a.totals)];
 	} catch (error) {
@@ -274,14 +310,14 @@ export async function get(where, options = {}) {
 	return (await getPage(where, options))[0];
 }
 
-/* A read of the heartbeat.  It has a short time limit, and does not wait for other reads. */
-export async function probe(where, params = {}) {
-	return JSON.parse((await read(where, PROBE_MS, { params })).text);
+/* A read with a short time limit, which does not wait for other reads. */
+export async function probe(where, params = {}, secret = token) {
+	return JSON.parse((await read(where, PROBE_MS, { params, secret })).text);
 }
 
 /**
- * Sends a write.  It always names a token, because the agent would otherwise use its
- * default token.  Without ACLs the agent ignores the header.
+ * Sends a write; write.js interprets the result.  It always names a token, because the
+ * agent would otherwise use its default token.  Without ACLs the agent ignores the header.
  * @param {string} method
  * @param {string} where
  * @param {{ params?: object, body?: BodyInit }} [options]
@@ -291,7 +327,7 @@ export async function request(method, where, { params = {}, body } = {}) {
 	const response = fetchWithin(WRITE_MS, await url(where, params), { method, body, redirect: "error",
 		headers: { "X-Consul-Token": token ?? "anonymous", "X-Disco-Explain": "1" } });
 	/* That route takes a POST, but changes nothing. */
-	const r = await (where === path("internal", "acl", "authorize") ? response : whileWriting(response));
+	const r = await inSession(where === path("internal", "acl", "authorize") ? response : whileWriting(response));
 
 	if (!r.ok)
 		throw errorOf(r);
@@ -392,7 +428,7 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 	while (!signal.aborted) {
 		if (restart.aborted)
 			[restart, index, wait] = [turn.signal, 0, PAUSE_MS];
-		const asked = performance.now(), blocks = every === 0 && index > 0 && !changing && !document.hidden;
+		const asked = performance.now(), blocks = every === 0 && index > 0 && !changing && mayBlock();
 		let a, data, came;
 
 		if (!blocks)
@@ -433,7 +469,7 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 		if (!blocks)
 			work = came - asked;
 		const now = performance.now(), interval = typeof every === "function" ? every(a.text.length) : every;
-		const gap = interval || (index === 0 ? PAUSE_MS : repeated ? 0 : GAP_MS - (now - asked));
+		const gap = interval || (!mayBlock() ? BEHIND_MS : index === 0 ? PAUSE_MS : repeated ? 0 : GAP_MS - (now - asked));
 
 		await rest(Math.max(gap, document.hidden ? HIDDEN_MS : 0, pace(Math.min(work, came - asked) + now - came)), signal, restart);
 	}

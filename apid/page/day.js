@@ -39,13 +39,15 @@ export function reach(rows, partly) {
 
 /*
  * rows: what belongs to it, the oldest first.  own: the kind of row that says
- * whether it is there; count: how many of these are there now.  since: as reach()
- * says.  Returns [{ from, to, state, why }] from `from` to `now`, without holes.  The
+ * whether it is there; count: how many of these are there now.  hosts: the node of each
+ * of them, if a node counts only while it has one.  since: as reach() says.
+ * Returns [{ from, to, state, why }] from `from` to `now`, without holes.  The
  * last one is marked `assumed` if only the present state says that it is so bad.
  */
-export function spans(rows, { own, count = 1, status, since, from, now }) {
+export function spans(rows, { own, count = 1, hosts, status, since, from, now }) {
 	const owners = new Map(), things = new Map(), nodes = new Map(), n = STATES.map(() => 0), steps = [], pieces = [];
 	const start = Math.min(Math.max(from, since), now);
+	const present = Map.groupBy(hosts ?? [], name => name);
 	let at = now, there = 0;
 
 	if (start === now)
@@ -59,10 +61,10 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 		return l === WELL && r.Kind !== own ? 0 : l;
 	}
 	/* Maintenance covers the checks of its instance, and those of its node count for other instances only. */
-	function recount({ owners: all, self }, by) {
+	function recount({ owners: all, self, instances }, by) {
 		const has = (o, l) => o?.things.some(t => t.is === l), worst = o => Math.max(0, ...o.things.map(t => t.is));
 
-		for (const o of all) {
+		for (const o of hosts && instances === 0 ? [] : all) {
 			const covered = has(self, MAINTENANCE) || has(o, MAINTENANCE) ||
 				(o === self && all.length > 1 && all.every(x => x === self || has(x, MAINTENANCE)));
 
@@ -70,8 +72,11 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 		}
 	}
 	function set(t, to) {
+		const added = t.own ? (to > 0) - (t.is > 0) : 0;
+
 		recount(t.o.node, -1);
-		there += t.own ? (to > 0) - (t.is > 0) : 0;
+		there += added;
+		t.o.node.instances += added;
 		t.is = to;
 		recount(t.o.node, 1);
 	}
@@ -93,7 +98,7 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 		let o = owners.get(owner), t = things.get(thing), to = level(r, r.Kind === "check" ? statusAfter(r) : r.To);
 
 		if (!nodes.has(r.Node))
-			nodes.set(r.Node, { owners: [], self: undefined });
+			nodes.set(r.Node, { owners: [], self: undefined, instances: present.get(r.Node)?.length ?? 0 });
 		if (o === undefined) {
 			owners.set(owner, o = { life: 0, things: [], node: nodes.get(r.Node) });
 			o.node.owners.push(o);
@@ -102,8 +107,10 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 		if (t === undefined) {
 			things.set(thing, t = { o, own: kind === own, is: 0, rows: 0, life: 0, first: null });
 			o.things.push(t);
-			if (t.own && to > 0)
+			if (t.own && to > 0) {
 				count--;
+				o.node.instances = Math.max(o.node.instances - 1, 0);
+			}
 		}
 		if (to === WAITING && t.first !== null && Date.parse(t.first.Time) - Date.parse(r.Time) > FIRST_RESULT_MS)
 			to = CRITICAL;
@@ -130,7 +137,7 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 
 	/* The present state: what is worse has no row, so it began before them; what is better changed without one. */
 	const is = LEVELS.get(status) || WELL;
-	if (is === CRITICAL && pieces.at(-1).level === WAITING)		/* a first result that fails has no row */
+	if (is === CRITICAL && pieces.at(-1).level === WAITING)		/* servers before 1.3 have no row for a first result that fails */
 		pieces.at(-1).level = is;
 	const last = pieces.at(-1).level, assumed = last < is && last !== UNKNOWN && last !== 0;
 	if (assumed)
@@ -156,14 +163,18 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 /*
  * Returns the times in which nothing was recorded, because there was no leader.  A server
  * that has just started does not know how long that was, so all after the previous row is.
+ * So is the time before the oldest leader's row, if the servers may have dropped others.
  */
 export function leaderless(rows) {
-	return rows.flatMap((r, i) => {
+	const leaders = rows.filter(r => r.Kind === "leader");
+	const forgotten = leaders.length < KEPT ? [] : [{ from: 0, to: Date.parse(leaders[0].Time), why: "" }];
+
+	return forgotten.concat(rows.flatMap((r, i) => {
 		const [, seconds] = (r.Kind === "leader" && /^there was no leader for (?:(\d+) seconds|an unknown time)$/.exec(r.Why)) || [0, 0];
 		const to = Date.parse(r.Time);
 
 		return seconds === 0 ? [] : [{ from: seconds ? to - seconds * 1000 : Date.parse(rows[i - 1]?.Time ?? r.Time), to, why: "no leader" }];
-	});
+	}));
 }
 
 /* Returns the spans, of which those that are passing are unknown during the gap. */

@@ -2,6 +2,7 @@
  * Elements.  Text is always a text node: nothing that the API returns is ever
  * read as HTML.
  */
+import { agentTime } from "./clock.js";
 
 /* el("a", { href: "#/", class: "x", onclick: fn }, "text", element, [more]) */
 export function el(name, attributes = {}, ...content) {
@@ -32,6 +33,10 @@ export const count = (n, one, many = one + "s") => n + " " + (n === 1 ? one : ma
 export const keyOf = (...parts) => JSON.stringify(parts);
 export const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 
+/* Returns a key's name with a sign for each character that would not be seen, except a space between words. */
+export const visible = name => name.replace(/(?<![^\s/]) +| +(?![^\s/])/g, spaces => "␣".repeat(spaces.length))
+	.replace(/[^\S ]|[\p{Cc}\p{Cf}]/gu, c => "\\u{" + c.codePointAt(0).toString(16) + "}");
+
 /* A word, a sign and a colour: none of them alone. */
 const STATES = {
 	passing: ["ok", "✓"], alive: ["ok", "✓"], healthy: ["ok", "✓"], running: ["ok", "✓"], allow: ["ok", "✓"],
@@ -52,20 +57,20 @@ export function tags(list) {
 
 let format = null;
 
-/* "10:12" */
+/* "10:12 UTC" */
 export function clock(at) {
-	format ||= new Intl.DateTimeFormat([], { timeStyle: "short" });
+	format ||= new Intl.DateTimeFormat([], { hour: "numeric", minute: "2-digit", timeZoneName: "short" });
 	return format.format(at);
 }
 /* A browser's first format takes 25 ms: now, and not while a table is drawn. */
 setTimeout(clock);
 
-/* "10:12", with the date when that was not today; at: ms, or a text of the API. */
+/* "10:12 UTC", with the date when that was not today; at: ms, or a text of the API. */
 export function time(at) {
 	const d = new Date(at), text = clock(d);
 
-	return el("time", { datetime: d.toISOString(), title: d.toLocaleString() },
-		d.toDateString() === new Date().toDateString() ? text : d.toLocaleDateString() + " " + text);
+	return el("time", { datetime: d.toISOString(), title: d.toLocaleString([], { timeZoneName: "short" }) },
+		d.toDateString() === new Date(agentTime()).toDateString() ? text : d.toLocaleDateString() + " " + text);
 }
 
 /* "26 seconds", "3 hours" */
@@ -76,12 +81,12 @@ export function duration(ms) {
 	return count(Math.floor(seconds / size), unit);
 }
 
-/* The time that has passed since `at`, which keeps counting. */
-export const age = at => el("span", { class: "age", "data-at": at }, duration(Date.now() - at));
+/* The time that has passed since `at` on the agent's clock, which keeps counting. */
+export const age = at => el("span", { class: "age", "data-at": at }, duration(agentTime() - at));
 
 setInterval(() => {
 	for (const e of document.querySelectorAll(".age")) {
-		const text = duration(Date.now() - e.dataset.at);
+		const text = duration(agentTime() - e.dataset.at);
 
 		if (e.textContent !== text)
 			e.textContent = text;
@@ -96,16 +101,16 @@ export function head(columns) {
 		el("th", { scope: "col", class: classOf(c), "aria-label": c.name === "" && "Actions" }, c.name))));
 }
 
-export function line(columns, row) {
-	return el("tr", {}, columns.map((c, i) =>
+export function line(columns, row, key = null) {
+	return el("tr", { "data-key": key }, columns.map((c, i) =>
 		el(i === 0 ? "th" : "td", { scope: i === 0 ? "row" : null, class: classOf(c), "data-label": c.name || null },
 			el("div", { class: "cell" }, c.cell(row)))));
 }
 
-/* columns: see Column in widgets.js; the first is the row's header. */
-export function table(caption, columns, rows) {
+/* columns: see Column in widgets.js; the first is the row's header.  With key(row), a row keeps the focus in put(). */
+export function table(caption, columns, rows, key = () => null) {
 	return el("table", {}, el("caption", {}, caption), head(columns),
-		el("tbody", {}, rows.map(r => line(columns, r))));
+		el("tbody", {}, rows.map(r => line(columns, r, key(r)))));
 }
 
 /* Details that the user has opened or closed stay so.  Their data-key identifies them. */
@@ -122,7 +127,12 @@ export function keepDetails(touched, place) {
 
 export const touchedDetails = place => [...place.querySelectorAll("details[data-touched]")];
 
-const markOf = e => e.getAttribute("href") || e.id || e.closest("details")?.dataset.key;
+/* Returns what identifies a control after it is drawn again, or null. */
+function markOf(e) {
+	const name = e.getAttribute("href") || e.id || e.closest("details")?.dataset.key || (e.matches("button") && e.textContent);
+
+	return name ? keyOf(e.closest("tr")?.dataset.key, name) : null;
+}
 
 /* Puts content into a place, and the focus, the scroll and open details back as they were. */
 export function put(place, ...content) {
@@ -132,5 +142,5 @@ export function put(place, ...content) {
 	place.replaceChildren(...content.flat(Infinity).filter(c => c !== null && c !== undefined));
 	keepDetails(touched, place);
 	if (mark)
-		[...place.querySelectorAll("a, [id], summary")].find(e => markOf(e) === mark)?.focus({ preventScroll: true });
+		[...place.querySelectorAll("a, button, [id], summary")].find(e => markOf(e) === mark)?.focus({ preventScroll: true });
 }

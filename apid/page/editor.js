@@ -4,15 +4,17 @@
  * Every write is a check-and-set against the version that the edit began with.  If
  * another client writes first, the editor keeps the user's text and shows both.
  */
-import { ApiError, chosen, here, path, send, watch } from "./api.js";
-import { actionDialog, failure } from "./dialog.js";
+import { chosen, path, watch } from "./api.js";
+import { actionDialog, reporter } from "./dialog.js";
 import { showDiff } from "./diff.js";
-import { count, el, put } from "./dom.js";
+import { count, el, keyOf, put, visible } from "./dom.js";
+import { canonical, hideDraft } from "./drafts.js";
 import { lockPanel } from "./lock.js";
 import { guard } from "./permissions.js";
 import { requireToken } from "./token.js";
 import { bytesOf, decodeValue, encodeValue } from "./value.js";
 import { button, code, facts, field, loading, notice, textarea } from "./widgets.js";
+import { UnknownResult } from "./write.js";
 
 /**
  * @typedef {object} Entry A key as the API returns it.
@@ -32,13 +34,28 @@ import { button, code, facts, field, loading, notice, textarea } from "./widgets
  */
 
 /**
- * Unsaved edits by datacenter and key.  They outlast a visit to another view, but not the
- * token.  A write that ends after a change of token must not add to the new map.
+ * Unsaved edits by datacenter and key.  They outlast a visit to another view, and go to drafts.js
+ * when the token changes.  The editor of the previous token must not add to the new map.
  * @type {Map<string, Edit & { text: string }>}
  */
 let tokenDrafts = new Map();
 
-addEventListener("tokenchange", () => { tokenDrafts = new Map(); });
+/** @param {string} dc @param {string} key @returns {string} */
+const draftID = (dc, key) => keyOf(canonical(dc), key);
+
+addEventListener("tokenchange", () => {
+	for (const [id, draft] of tokenDrafts) {
+		const [dc, key] = JSON.parse(id);
+
+		hideDraft({ dc, need: ["key", key], restore() {
+			if (tokenDrafts.has(draftID(dc, key)))
+				return false;
+			tokenDrafts.set(draftID(dc, key), draft);
+			return dispatchEvent(new Event("keydraft"));
+		} });
+	}
+	tokenDrafts = new Map();
+});
 addEventListener("beforeunload", e => {
 	if (tokenDrafts.size > 0)
 		e.preventDefault();
@@ -78,11 +95,11 @@ function interference(edit, entry) {
 	return (edit.index === 0 ? "was created" : "was changed") + " by another client";
 }
 
-/** @param {Entry | null} entry @param {import("./value.js").Editable} value @returns {boolean} */
-const holds = (entry, value) => entry !== null && String(bytesOf(entry.Value ?? "")) === String(encodeValue(value));
+/** @param {Entry | null | undefined} entry @param {Uint8Array} bytes @returns {boolean} */
+export const holds = (entry, bytes) => Boolean(entry) && String(bytesOf(entry?.Value ?? "")) === String(bytes);
 
-/** The error of a write that the servers may have applied. */
-class UnknownResult extends Error {}
+/** @param {import("./write.js").Read} read @param {string} key @returns {Promise<Entry | null>} */
+export const readKey = async (read, key) => (await read(path("kv", key)))?.[0] ?? null;
 
 /** @param {unknown} error @returns {never} */
 function notSaved(error) {
@@ -99,9 +116,7 @@ const HINTS = {
 
 /** @param {import("./widgets.js").View} v @param {string} key */
 export function keyEditor(v, key) {
-	const dc = chosen(), where = path("kv", key), drafts = tokenDrafts;
-	/* The agent's datacenter may be chosen by its name, or by default. */
-	const id = () => (dc === here.datacenter ? "" : dc) + "\n" + key;
+	const dc = chosen(), where = path("kv", key), drafts = tokenDrafts, id = () => draftID(dc, key);
 	const area = textarea("value"), valueField = field("Value", area, " ");
 	const about = el("div", {}, loading()), conflict = el("div", { id: "conflict" }), result = el("div", { role: "status" });
 	const lock = el("div", { id: "lock" }), showLock = lockPanel(v, key, lock);
@@ -111,12 +126,13 @@ export function keyEditor(v, key) {
 	/** @type {Entry | null} */
 	let stored = null;
 	let edit = editOf(null), saving = false;
-	/** @type {{ index: number, value: import("./value.js").Editable } | null} A write without a known result. */
-	let unconfirmed = null;
 
 	const isDirty = () => area.value !== edit.original.text;
 
 	function keepDraft() {
+		/* A write can end after the user has left, and has changed the draft in another editor. */
+		if (v.signal.aborted && drafts.get(id())?.text !== area.value)
+			return;
 		if (isDirty()) {
 			drafts.set(id(), { ...edit, text: area.value });
 		} else {
@@ -154,28 +170,29 @@ export function keyEditor(v, key) {
 	function reset() {
 		edit = editOf(stored);
 		area.value = edit.original.text;
-		unconfirmed = null;
 		keepDraft();
 		put(result);
 		draw();
 		area.focus();
 	}
 
-	/** @param {Entry[] | null} entries */
-	function onChange(entries) {
-		const draft = form.hidden ? drafts.get(id()) : undefined;
+	function takeDraft() {
+		const draft = drafts.get(id());
 
-		if (draft !== undefined) {
-			edit = draft;
-			area.value = draft.text;
-			put(unsaved, notice("warn", "This text is not saved. It was restored from your earlier edit."));
-		}
-		stored = entries?.[0] ?? null;
-		if (unconfirmed !== null && stored?.ModifyIndex !== unconfirmed.index && holds(stored, unconfirmed.value)) {
-			edit = { ...editOf(stored), original: unconfirmed.value };
-			unconfirmed = null;
-			put(result, isDirty() ? [] : notice("ok", "Saved."));
-		}
+		if (draft === undefined || isDirty())
+			return;
+		edit = draft;
+		area.value = draft.text;
+		put(unsaved, notice("warn", "This text is not saved. It was restored from your earlier edit."));
+	}
+
+	/** @param {Entry | null} entry */
+	function onChange(entry) {
+		if (!saving && entry?.ModifyIndex !== stored?.ModifyIndex)
+			put(result);		/* it was about the previous version */
+		if (form.hidden)
+			takeDraft();
+		stored = entry;
 		const current = editOf(stored), { text, format } = current.original;
 
 		if (!isDirty()) {
@@ -190,42 +207,35 @@ export function keyEditor(v, key) {
 
 	/**
 	 * Writes the text if the key still has that index, or throws.  The flags and the TTL stay as they are.
-	 *
-	 * After an error, the key's value decides.  The response may have been lost, and
-	 * the browser may have repeated the request, whose check-and-set then fails.
-	 * @param {number} index
+	 * @param {import("./write.js").Commit} commit @param {number} index
+	 * @returns {Promise<HTMLElement>} A message about the key as it is afterwards.
 	 */
-	async function write(index) {
+	async function write(commit, index) {
 		const value = { text: area.value, format: edit.original.format }, body = encodeValue(value), before = edit;
 		const { flags, ttl } = stored === null ? edit : editOf(stored);
-		const route = ttl ? path("disco", "kv", "expiring", key) : where;
-		/* If the watch has reported the write already, the edit is up to date. */
-		const markSaved = () => {
+		/** @type {Entry | null} */
+		let found = null;
+
+		saving = true;
+		try {
+			await commit("PUT", ttl ? path("disco", "kv", "expiring", key) : where, {
+				params: { cas: index, flags, ...ttl && { ttl } },
+				body,
+				conflict: () => "this key " + interference({ ...before, index }, found) + " first.",
+				applied: async read => holds(found = await readKey(read, key), body) && found?.ModifyIndex !== index,
+			});
+			/* If the watch has reported the write already, the edit is up to date. */
 			if (edit === before)
 				edit = { index, flags, ttl, original: value };
 			keepDraft();
-		};
-
-		saving = true;
-		unconfirmed = null;
-		/** @type {boolean | Error} */
-		const outcome = await send("PUT", route, { params: { cas: index, flags, ...ttl && { ttl } }, body }).catch(error => error);
-		const rejected = outcome instanceof ApiError && outcome.status >= 400 && outcome.status < 500;
-
-		if (outcome === true)
-			markSaved();
-		else if (!rejected)
-			unconfirmed = { index, value };
-		await refresh();
-		saving = false;
-		draw();
-		if (rejected)
-			throw outcome;
-		if (unconfirmed === null)
-			return;
-		if (outcome instanceof Error)
-			throw new UnknownResult("The save was not confirmed, so it may or may not take effect: " + outcome.message);
-		throw new Error("this key " + interference({ ...before, index }, stored) + " first.");
+		} finally {
+			await refresh();
+			saving = false;
+			draw();
+		}
+		if (editOf(stored).index !== index && !holds(stored, body))
+			return notice("warn", "Your text was saved, but then this key " + interference(before, stored) + ".");
+		return isDirty() ? notice("warn", "Your earlier text was saved. What you have typed since then is not saved.") : notice("ok", "Saved.");
 	}
 
 	/** @param {Event} e */
@@ -233,8 +243,11 @@ export function keyEditor(v, key) {
 		e.preventDefault();
 		if (saving)
 			return;
+		const report = reporter(result, "Save " + visible(key));
+
 		put(result);
-		put(result, await requireToken().then(() => write(edit.index)).catch(notSaved).then(() => notice("ok", "Saved."), failure));
+		await requireToken().then(() => write(report.commit, edit.index)).catch(notSaved)
+			.then(message => result.isConnected ? put(result, message) : report.done("Saved " + visible(key) + "."), report.failed);
 	}
 
 	function confirmOverwrite() {
@@ -245,10 +258,10 @@ export function keyEditor(v, key) {
 			body: showDiff(current.original.text, area.value),
 			label: stored === null ? "Create" : "Overwrite",
 			danger: stored !== null,
-			async run() {
-				await write(current.index).catch(notSaved);
+			async run(commit) {
+				await write(commit, current.index).catch(notSaved);
 				put(result);
-				return "Saved " + key + ".";
+				return "Saved " + visible(key) + ".";
 			},
 		});
 	}
@@ -258,25 +271,35 @@ export function keyEditor(v, key) {
 
 		actionDialog({
 			title: "Delete this key?",
-			body: el("p", {}, "This deletes ", code(key), ".", stored?.Session ? " The session that holds its lock loses the lock." : ""),
+			body: el("p", {}, "This deletes ", code(visible(key)), ".", stored?.Session ? " The session that holds its lock loses the lock." : ""),
 			label: "Delete",
 			danger: true,
-			async run() {
-				if (!await send("DELETE", where, { params: { cas } }))
-					throw new Error("Not deleted: another client has changed this key. Select Cancel to see the new value.");
+			async run(commit) {
+				await commit("DELETE", where, {
+					params: { cas },
+					conflict: () => "Not deleted: another client has changed this key. Select Cancel to see the new value.",
+					applied: async read => await readKey(read, key) === null,
+				});
 				await refresh();
 				reset();
-				return "Deleted " + key + ".";
+				return "Deleted " + visible(key) + ".";
 			},
 		});
 	}
 
 	area.addEventListener("input", () => {
 		keepDraft();
-		put(result);
+		if (!saving)
+			put(result);
 		discard.disabled = false;
 		drawConflict();
 	});
+	addEventListener("keydraft", () => {
+		if (form.hidden)
+			return;
+		takeDraft();
+		onChange(stored);
+	}, { signal: v.signal });
 	v.main.append(about, lock, form, result, conflict);
-	const refresh = watch(where, onChange, v);
+	const refresh = watch(where, (/** @type {Entry[] | null} */ entries) => onChange(entries?.[0] ?? null), v);
 }

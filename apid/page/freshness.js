@@ -5,6 +5,7 @@
  * depends on has failed or is late.  A "freshness" event follows each change of that
  * verdict or of the leader.  A "recovered" event follows the end of an outage.
  */
+import { agentTime } from "./clock.js";
 import { age, el, put, time } from "./dom.js";
 
 const LATE_MS = 6000;
@@ -33,8 +34,8 @@ export const isCurrent = () => current;
 /** @returns {string | null} The leader's address, "" if there is none, or null if that is unknown. */
 export const leader = () => link.leader;
 
-/** @returns {number} When the view was last known to be current.  It is 0 if it is now, or has never been. */
-export const staleSince = () => since;
+/** @returns {number} When the view was last known to be current, on the agent's clock.  It is 0 if it is now, or has never been. */
+export const staleSince = () => since && agentTime(since);
 
 /** @returns {{ problem: string, since: number } | null} */
 function verdict() {
@@ -56,8 +57,8 @@ function update(changed = false) {
 	/* A screen reader reads the banner again whenever it is drawn. */
 	if (text !== drawn)
 		put(banner, found === null ? [] : [el("strong", {}, "This page may be out of date."), " ", found.problem,
-			found.since > 0 ? [" It was last known to be current at ", time(found.since),
-				el("span", { "aria-hidden": "true" }, ", ", age(found.since), " ago"), "."] : " The current state is unknown."]);
+			found.since > 0 ? [" It was last known to be current at ", time(agentTime(found.since)),
+				el("span", { "aria-hidden": "true" }, ", ", age(agentTime(found.since)), " ago"), "."] : " The current state is unknown."]);
 	drawn = text;
 	since = found?.since ?? 0;
 	if (current === (found === null) && !changed)
@@ -122,6 +123,8 @@ export function forgetLink() {
 	Object.assign(link, { problem: "", confirmed: 0, leader: null });
 	update(true);
 }
+
+addEventListener("tokenchange", () => writing.remove());
 
 /**
  * Shows that a write is waiting, unless it ends at once.

@@ -5,7 +5,7 @@
  * breaks tools that manage them by ID.  So the UI writes by ID where it can.
  */
 import { descriptionField, verdict, verdictForm } from "./acl.js";
-import { chosen, get, path, send, watch } from "./api.js";
+import { chosen, get, path, watch } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { el, state } from "./dom.js";
 import { allows, sourceOrigin } from "./mesh.js";
@@ -27,6 +27,14 @@ const ROUTE = path("connect", "intentions");
  * @property {string} [Hash]
  */
 
+/** @typedef {import("./write.js").Commit} Commit */
+
+/**
+ * Returns the service that a field names.  Like discoctl, it drops the only namespace from "default/web".
+ * @param {HTMLInputElement} control @returns {string}
+ */
+const nameIn = control => control.value.trim().replace(/^default\//, "");
+
 /** @param {string} name @returns {string} */
 const shown = name => name === "*" ? "All services (*)" : name;
 
@@ -36,16 +44,27 @@ const keyOf = x => JSON.stringify([x.SourceName, sourceOrigin(x), x.DestinationN
 /** @param {string} source @param {string} destination */
 const byNames = (source, destination) => ({ source: "default/" + source, destination: "default/" + destination });
 
-/** @param {"PUT" | "DELETE"} method @param {Intention} x */
-function write(method, x) {
-	const body = method === "PUT" ? JSON.stringify(x) : undefined;
+/**
+ * Returns the test of whether a write has stored this intention, or has deleted it.
+ * @param {Intention} x @param {boolean} deleted @returns {import("./write.js").Change["applied"]}
+ */
+const isStored = (x, deleted) => async read => {
+	/** @type {Intention | undefined} */
+	const found = (await read(ROUTE)).find((/** @type {Intention} */ s) => keyOf(s) === keyOf(x));
 
-	return x.ID ? send(method, ROUTE + "/" + encodeURIComponent(x.ID), { body }) :
-		send(method, ROUTE + "/exact", { params: byNames(x.SourceName, x.DestinationName), body });
+	return deleted ? found === undefined : found?.Action === x.Action && (found?.Description ?? "") === x.Description;
+};
+
+/** @param {Commit} commit @param {"PUT" | "DELETE"} method @param {Intention} x */
+function write(commit, method, x) {
+	const change = { body: method === "PUT" ? JSON.stringify(x) : undefined, applied: isStored(x, method === "DELETE") };
+
+	return x.ID ? commit(method, ROUTE + "/" + encodeURIComponent(x.ID), change) :
+		commit(method, ROUTE + "/exact", { ...change, params: byNames(x.SourceName, x.DestinationName) });
 }
 
-/** @param {Intention} x @param {Intention | null} old What the edit began with. */
-async function save(x, old) {
+/** @param {Commit} commit @param {Intention} x @param {Intention | null} old What the edit began with. */
+async function save(commit, x, old) {
 	/** @type {Intention[]} */
 	const siblings = (await get(ROUTE)).filter((/** @type {Intention} */ s) => s.DestinationName === x.DestinationName);
 	const current = siblings.find(s => keyOf(s) === keyOf(x));
@@ -55,17 +74,17 @@ async function save(x, old) {
 	if (old !== null && (current === undefined || current.Action !== old.Action || current.Description !== old.Description))
 		throw new Error("Not saved: another client changed this intention while you were editing it.");
 	if (old === null && siblings.every(s => s.ID))
-		await send("POST", ROUTE, { body: JSON.stringify({ ...x, SourceType: "consul" }) });
+		await commit("POST", ROUTE, { body: JSON.stringify({ ...x, SourceType: "consul" }), applied: isStored(x, false) });
 	else
-		await write("PUT", { ...current, ...x, Hash: undefined, JWT: undefined });
+		await write(commit, "PUT", { ...current, ...x, Hash: undefined, JWT: undefined });
 }
 
 /**
  * Deletes the intention for a peer or a sameness group from its entry.  The
  * route by names would delete the one for the local service of that name.
- * @param {Intention} x
+ * @param {Commit} commit @param {Intention} x
  */
-async function deleteFromEntry(x) {
+async function deleteFromEntry(commit, x) {
 	const where = path("config", "service-intentions", x.DestinationName), dc = chosen();
 	/** @type {{ ModifyIndex: number, Sources: { Name: string, Peer?: string, SamenessGroup?: string }[] } | null} */
 	const entry = await get(where);
@@ -74,11 +93,11 @@ async function deleteFromEntry(x) {
 
 	if (entry === null || Sources.length === entry.Sources.length)
 		return;
-	const params = { dc, cas: entry.ModifyIndex };
+	const change = { params: { dc, cas: entry.ModifyIndex }, applied: isStored(x, true),
+		conflict: () => "Not deleted: another client has changed the intentions of this destination. Try again." };
 
-	if (!await (Sources.length === 0 ? send("DELETE", where, { params }) :
-		send("PUT", path("config"), { params, body: JSON.stringify({ ...entry, Sources }) })))
-		throw new Error("Not deleted: another client has changed the intentions of this destination. Try again.");
+	await (Sources.length === 0 ? commit("DELETE", where, change) :
+		commit("PUT", path("config"), { ...change, body: JSON.stringify({ ...entry, Sources }) }));
 }
 
 /** @param {Intention | null} old null creates one. @param {() => Promise<void>} refresh */
@@ -92,9 +111,9 @@ function editIntention(old, refresh) {
 		body: [field("Source service", source, "The service that connects, or * for all services."),
 			field("Destination service", destination), field("Action", action), description.element],
 		label: old === null ? "Create" : "Save",
-		need: () => ["intention", destination.value.trim()],
-		async run() {
-			await save({ SourceName: old?.SourceName ?? source.value.trim(), DestinationName: old?.DestinationName ?? destination.value.trim(),
+		need: () => ["intention", old?.DestinationName ?? nameIn(destination)],
+		async run(commit) {
+			await save(commit, { SourceName: old?.SourceName ?? nameIn(source), DestinationName: old?.DestinationName ?? nameIn(destination),
 				Action: action.value, Description: description.value() }, old);
 			await refresh();
 			return old === null ? "Created the intention." : "Saved the intention.";
@@ -112,8 +131,8 @@ function deleteIntention(x, refresh) {
 				" will then follow a less specific intention, or the default policy."),
 		label: "Delete",
 		danger: true,
-		async run() {
-			await (sourceOrigin(x) ? deleteFromEntry(x) : write("DELETE", x));
+		async run(commit) {
+			await (sourceOrigin(x) ? deleteFromEntry(commit, x) : write(commit, "DELETE", x));
 			await refresh();
 			return "Deleted the intention.";
 		},
@@ -125,7 +144,7 @@ function checkForm(signal) {
 	const source = input("check-source", { required: true }), destination = input("check-destination", { required: true });
 
 	return verdictForm(signal, [field("From", source), field("To", destination), el("button", {}, "Test")], () => {
-		const [from, to] = [source.value.trim(), destination.value.trim()];
+		const [from, to] = [nameIn(source), nameIn(destination)];
 
 		return { where: ROUTE + "/check", params: byNames(from, to),
 			describe: ({ Allowed }) => verdict(Allowed, "connections from ", code(from), " to ", code(to)) };
@@ -159,6 +178,7 @@ export function intentions(v) {
 		noun: "intention",
 		key: keyOf,
 		matches: x => [x.SourceName, x.DestinationName, effectOf(x)[0], sourceOrigin(x), x.Description].join(" "),
+		exact: x => x.SourceName + " " + x.DestinationName,
 		none: "Without an intention, the default policy decides which services can connect.",
 		columns: [
 			{ name: "Source", cell: x => [shown(x.SourceName), sourceOrigin(x) ? el("p", { class: "dim" }, "of the " + sourceOrigin(x)) : null] },

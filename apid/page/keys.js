@@ -1,14 +1,16 @@
 /*
  * The key/value store: folders, new keys, and the frame of a key's page.
  */
-import { get, path, send, watch } from "./api.js";
+import { get, path, watch } from "./api.js";
 import { actionDialog } from "./dialog.js";
-import { count, el, hash, put } from "./dom.js";
-import { keyEditor } from "./editor.js";
+import { count, el, hash, put, visible } from "./dom.js";
+import { holds, keyEditor, readKey } from "./editor.js";
 import { guard } from "./permissions.js";
 import { folderRollback, rollbackAddress } from "./rollback.js";
 import { keyHistory } from "./versions.js";
 import { button, code, field, filteredList, heading, input, textarea } from "./widgets.js";
+
+const EXISTS = "This key already exists. Choose another name, or open the key to edit it.";
 
 /** @typedef {import("./widgets.js").View} View */
 
@@ -23,16 +25,16 @@ function headingOf(key) {
 	/** @type {string[]} */
 	const parts = key.match(/[^/]*\/|[^/]+$/g) ?? [];
 	/** @type {[string, string][]} */
-	const folders = parts.slice(0, -1).map((p, i) => [p.slice(0, -1) || "(empty)", hash("kv", parts.slice(0, i + 1).join(""))]);
+	const folders = parts.slice(0, -1).map((p, i) => [visible(p.slice(0, -1)) || "(empty)", hash("kv", parts.slice(0, i + 1).join(""))]);
 
-	return key === "" ? { title: "Keys" } : { title: parts[parts.length - 1], parents: [["Keys", "#/kv"], ...folders] };
+	return key === "" ? { title: "Keys" } : { title: visible(parts[parts.length - 1]), parents: [["Keys", "#/kv"], ...folders] };
 }
 
 /** @param {string} prefix @returns {import("./widgets.js").Heading} */
 function rollbackHeading(prefix) {
 	const { title, parents = [] } = headingOf(prefix);
 
-	return { title: "Roll back " + (prefix || "all keys"), parents: [...parents, [title.replace(/\/$/, ""), hash("kv", prefix)]],
+	return { title: "Roll back " + (visible(prefix) || "all keys"), parents: [...parents, [title.replace(/\/$/, ""), hash("kv", prefix)]],
 		summary: "A rollback restores deleted and replaced values from the history. It deletes no key." };
 }
 
@@ -45,15 +47,18 @@ function createKey(prefix) {
 		body: [field("Key", name, "Slashes separate folders."), field("Value", value)],
 		label: "Create",
 		need: () => ["key", name.value],
-		async run() {
-			const key = name.value;
+		async run(commit, go) {
+			const key = name.value, body = new TextEncoder().encode(value.value);
 
 			if (/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key))
 				throw new Error("A folder or key cannot be empty or be named \".\" or \"..\", because most clients cannot read such a key.");
-			if (!await send("PUT", path("kv", key), { params: { cas: 0 }, body: value.value }))
-				throw new Error("This key already exists. Choose another name, or open the key to edit it.");
-			location.hash = hash("kv", key);
-			return "Created " + key + ".";
+			/* An earlier key with the same value must not pass for this one. */
+			if (await readKey(where => get(where), key) !== null)
+				throw new Error(EXISTS);
+			await commit("PUT", path("kv", key), { params: { cas: 0 }, body, conflict: () => EXISTS,
+				applied: async read => holds(await readKey(read, key), body) });
+			go(hash("kv", key));
+			return "Created " + visible(key) + ".";
 		},
 	});
 	name.setSelectionRange(prefix.length, prefix.length);
@@ -67,14 +72,15 @@ async function deleteFolder(v, prefix) {
 		return;
 	actionDialog({
 		title: "Delete this folder?",
-		body: el("p", {}, "This deletes every key that starts with ", code(prefix), ", including those in subfolders.",
+		body: el("p", {}, "This deletes every key that starts with ", code(visible(prefix)), ", including those in subfolders.",
 			keys === null ? "" : " The folder has " + count(keys.length, "key") + "."),
 		label: "Delete folder",
 		danger: true,
-		async run() {
-			await send("DELETE", path("kv", prefix), { params: { recurse: "" } });
-			location.hash = hash("kv", prefix.replace(/[^/]*\/$/, ""));
-			return "Deleted " + prefix + ".";
+		async run(commit, go) {
+			await commit("DELETE", path("kv", prefix), { params: { recurse: "" },
+				applied: async read => await read(path("kv", prefix), { keys: "" }) === null });
+			go(hash("kv", prefix.replace(/[^/]*\/$/, "")));
+			return "Deleted " + visible(prefix) + ".";
 		},
 	});
 }
@@ -94,7 +100,7 @@ function folder(v, prefix) {
 		none: "Select New key to create one, or Roll back to restore deleted keys from their history.",
 		columns: [
 			{ name: "Name", wide: true, cell: k => el("a", { href: isFolder(k) ? hash("kv", k) : keyAddress(k) },
-				k.slice(prefix.length) || "(the folder's own value)") },
+				visible(k.slice(prefix.length)) || "(the folder's own value)") },
 			{ name: "Type", cell: k => el("span", { class: "dim" }, isFolder(k) ? "Folder" : "Key") },
 		],
 	});

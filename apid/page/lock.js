@@ -1,7 +1,7 @@
 /*
  * The lock on a key: its holder, its age, and a button that releases it.
  */
-import { follow, path, send } from "./api.js";
+import { follow, path } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { duration, el, hash, put } from "./dom.js";
 import { guard } from "./permissions.js";
@@ -17,8 +17,8 @@ function confirmRelease(id) {
 			", their keys are deleted. Stop the holder first, because it may not notice the loss."),
 		label: "Destroy session",
 		danger: true,
-		async run() {
-			await send("PUT", path("session", "destroy", id));
+		async run(commit) {
+			await commit("PUT", path("session", "destroy", id), { applied: async read => !(await read(path("session", "info", id)))?.length });
 			return "Destroyed the session.";
 		},
 	});

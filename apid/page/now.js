@@ -4,9 +4,10 @@
  */
 import { follow, here, known, path } from "./api.js";
 import { author, shortToken } from "./author.js";
+import { agentTime } from "./clock.js";
 import { showConditions } from "./conditions.js";
 import { KEPT, statusAfter } from "./day.js";
-import { compare, count, duration, el, hash, keyOf, put, state, time } from "./dom.js";
+import { compare, count, duration, el, hash, keyOf, put, state, time, visible } from "./dom.js";
 import { isCurrent, leader } from "./freshness.js";
 import { list } from "./list.js";
 import { ALL_ROWS } from "./paging.js";
@@ -15,7 +16,7 @@ import { authorize } from "./permissions.js";
 import { foldSidecars, ownerOf } from "./sidecars.js";
 import { badge, checkStatus, followChecks, LABELS, nodeChecks, noneHealthy, repeats, serviceHealth, share, statusOf,
 	UNUSABLE } from "./status.js";
-import { heading, loading } from "./widgets.js";
+import { filteredList, heading, loading } from "./widgets.js";
 
 const POLL_MS = 3000;
 const HOUR_MS = 3600000;
@@ -237,7 +238,7 @@ function writers(v, at) {
 		{ name: "Writer", wide: true, cell: w => author(w.ByDetail || w.By || "no token") },
 		{ name: "Request", cell: w => w.Method },
 		{ name: "Prefix", cell: w => w.PrefixHidden ? el("span", { class: "dim" }, "hidden") :
-			w.Prefix ? el("a", { href: hash("kv", w.Prefix) }, w.Prefix) : "" },
+			w.Prefix ? el("a", { href: hash("kv", w.Prefix) }, visible(w.Prefix)) : "" },
 		{ name: "Writes", n: true, cell: w => w.Writes },
 		{ name: "Size", n: true, cell: w => (w.Bytes / 1e6).toFixed(1) + " MB" },
 	], w => w.rank, v.signal);
@@ -300,35 +301,42 @@ function subject(r) {
 		r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""];
 }
 
+/* Returns what the filter searches, with a status in the words of the API and of the UI. */
+const wordsOf = r => [r.Kind, r.Name, r.CheckID, r.Service, r.ServiceID, r.Node, r.From, r.To,
+	r.Kind === "check" && LABELS[statusAfter(r)], r.Why, r.ByDetail || r.By].filter(Boolean).join(" ");
+
 /*
  * Shows the recent changes, and returns a function that draws them again.  It calls
  * fn() after new ones.  A check's last change has no reason if isListed(change).
  */
 function hour(v, at, fn, isListed) {
-	const rows = list([
-		{ name: "Time", cell: r => time(r.Time) },
-		{ name: "Subject", cell: subject },
-		{ name: "Change", cell: change },
-		{ name: "Reason", wide: true, cell: r => [r.shown ? "" : r.Why, r.By ? el("p", { class: "dim" }, "by ", author(r.ByDetail || r.By, r.linked)) : ""] },
-	], r => keyOf(r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name), v.signal);
-
+	at.append(el("h2", {}, "Changes in the last hour"));
+	const rows = filteredList({ ...v, main: at }, {
+		noun: "change", key: r => keyOf(r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID, r.Service, r.Name), matches: wordsOf,
+		remark: () => ", newest first" + dropped(late), none: "Nothing has changed in the last hour.",
+		columns: [
+			{ name: "Time", cell: r => time(r.Time) },
+			{ name: "Subject", cell: subject },
+			{ name: "Change", cell: change },
+			{ name: "Reason", wide: true, cell: r => [r.shown ? "" : r.Why, r.By ? el("p", { class: "dim" }, "by ", author(r.ByDetail || r.By, r.linked)) : ""] },
+		],
+	});
 	const clock = setInterval(draw, MINUTE_MS);
-	let all = [], linked = false;		/* the viewer may read tokens */
+	let all = [], late = [], linked = false;	/* the viewer may read tokens */
 
 	function draw() {
 		const seen = new Set();
-		const late = all.filter(r => Date.parse(r.Time) > Date.now() - HOUR_MS).map(r => {
+
+		late = all.filter(r => Date.parse(r.Time) > agentTime() - HOUR_MS).map(r => {
 			const shown = r.CheckID && !seen.has(checkKey(r)) && isListed(r);
 
 			seen.add(checkKey(r));
 			return { ...r, linked, shown };
 		});
-
 		at.hidden = late.length === 0;
-		rows.set(count(late.length, "change") + ", newest first" + dropped(late), late);
+		rows.set(late);
 	}
 	v.signal.addEventListener("abort", () => clearInterval(clock));
-	at.append(el("h2", {}, "Changes in the last hour"), rows.element);
 	if (here.judged)
 		authorize([["acl", "", "read"]]).then(([allowed]) => { linked = allowed; draw(); }, () => {});
 	followHistory(v, found => {

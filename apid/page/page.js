@@ -3,8 +3,9 @@
  * all of them have: the navigation, the datacenter, whether the agent answers.
  */
 import { follow, here, isHome, path, useDatacenter } from "./api.js";
-import { closeDialog, mayCloseDialog } from "./dialog.js";
+import { closeDialog, mayCloseDialog, suspendDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { restoreDrafts } from "./drafts.js";
 import { isCurrent } from "./freshness.js";
 import { startHeartbeat } from "./heartbeat.js";
 import { intentions } from "./intentions.js";
@@ -32,11 +33,16 @@ const VIEWS = new Map(SECTIONS.flatMap(([, views]) => views.map(([address, , vie
 /* Consul's UI has these addresses for the same views. */
 const ALIASES = new Map([["", "now"], ["overview", "now"], ["acls", "tokens"]]);
 
+const TYPING_MS = 1000;		/* between two keys of one text */
+
 const main = document.getElementById("main");
 const menu = document.getElementById("menu");
 const said = document.getElementById("said");
 let leave = null;		/* ends what the view follows */
 let viewTitle = "";
+let typed = -Infinity;		/* when the last key was pressed, if it was a character */
+/* Marks the entries of the browser's history since the last sign-out.  It survives a reload in them. */
+let visit = history.state?.visit ?? Math.random();
 
 /* "#/services/web?status=critical": its parts, decoded, and its parameters. */
 function place() {
@@ -65,8 +71,20 @@ function remember(name, value) {
 	params.set(name, value);
 	if (value === "")
 		params.delete(name);
-	history.replaceState(null, "", (location.hash.split("?")[0] || "#/") + (params.size > 0 ? "?" + params : ""));
+	history.replaceState({ visit }, "", (location.hash.split("?")[0] || "#/") + (params.size > 0 ? "?" + params : ""));
 }
+
+/* A page cannot delete the entries of the previous user, so Back leads to the overview instead. */
+function markEntry() {
+	const mine = (history.state?.visit ?? visit) === visit;
+
+	history.replaceState({ visit }, "", mine ? location.href : "#/");
+}
+
+addEventListener("signout", () => {
+	visit = Math.random();
+	history.replaceState({ visit }, "", "#/");
+});
 
 /* A hidden tab shows nothing but its title. */
 function title(text) {
@@ -88,6 +106,7 @@ function failed(error) {
 }
 
 function show(first) {
+	markEntry();
 	const at = place();
 
 	if (at.params.has("dc") && at.params.get("dc") !== chosen)
@@ -123,20 +142,26 @@ function show(first) {
 		document.getElementById("filter").focus();
 	else if (first !== true)
 		main.focus({ preventScroll: true });
+	restoreDrafts();
 }
 
-/* "/" goes to the view's search field, or else to the search view.  Escape leaves the field. */
+/*
+ * "/" goes to the view's search field, or else to the search view.  Escape leaves the field.
+ * A user may still be typing when the end of the token has removed the field.
+ */
 document.addEventListener("keydown", e => {
-	const field = main.querySelector("input[type=search]");
-	const typing = /^(INPUT|TEXTAREA|SELECT)$/.test(document.activeElement.tagName);
+	const field = main.querySelector(":scope > .toolbar > input[type=search]");
+	const typing = /^(INPUT|TEXTAREA|SELECT)$/.test(document.activeElement.tagName) || e.timeStamp - typed < TYPING_MS;
 
+	if (e.key !== "Shift")
+		typed = e.key.length === 1 ? e.timeStamp : -Infinity;
 	if (e.key === "/" && !typing && document.querySelector("dialog[open]") === null) {
 		e.preventDefault();
 		if (field === null)
 			location.hash = "#/search";
 		field?.focus();
-	} else if (e.key === "Escape" && document.activeElement === field) {
-		field.blur();
+	} else if (e.key === "Escape" && document.activeElement.matches("main input[type=search]")) {
+		document.activeElement.blur();
 	}
 });
 
@@ -181,15 +206,14 @@ follow(path("catalog", "datacenters"), all => {
 startHeartbeat();
 
 watchToken(showPlace, () => {
-	closeDialog();
+	suspendDialog();
 	said.replaceChildren();
-	document.getElementById("toast").replaceChildren();
 	show(true);
 });
 
 addEventListener("hashchange", e => {
 	if (!mayCloseDialog())
-		return history.pushState(null, "", e.oldURL);
+		return history.pushState({ visit }, "", e.oldURL);
 	closeDialog();
 	show();
 });

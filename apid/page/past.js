@@ -3,6 +3,7 @@
  * runs an agent knows its own.  "Since when" follows the rule of discoctl/lib/since.c.
  */
 import { chosen, follow, here, isHome, known, path } from "./api.js";
+import { agentTime } from "./clock.js";
 import { age, el, keyOf, time } from "./dom.js";
 import { isCurrent } from "./freshness.js";
 import { badge, FIRST_RESULT_MS, overdue } from "./status.js";
@@ -38,7 +39,7 @@ export async function followRuns(v, fn) {
 function findOverdue() {
 	const was = overdue.index;
 
-	overdue.index = starts.findLast(r => Date.now() - Date.parse(r.Time) > FIRST_RESULT_MS)?.Index ?? 0;
+	overdue.index = starts.findLast(r => agentTime() - Date.parse(r.Time) > FIRST_RESULT_MS)?.Index ?? 0;
 	if (overdue.index !== was)
 		dispatchEvent(new Event("overdue"));
 }

@@ -1,7 +1,7 @@
 /*
  * ACL policies and their rules.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, links, readUnchanged, store } from "./acl.js";
+import { aclList, aclPage, aclWrite, deleteButton, descriptionField, editButton, links, store } from "./acl.js";
 import { path } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
@@ -9,7 +9,7 @@ import { linkedTokens } from "./tokens.js";
 import { code, facts, field, input, notice, textarea } from "./widgets.js";
 
 /** @type {import("./acl.js").Kind} */
-const KIND = { noun: "policy", plural: "policies", id: p => p.ID, name: p => p.Name,
+const KIND = { noun: "policy", plural: "policies", id: p => p.ID, name: p => p.Name, linksTo: [],
 	summary: "A policy is a named set of rules that grant or deny permissions." };
 const BUILT_IN = /^00000000-0000-0000-0000-00000000000[12]$/;
 
@@ -34,13 +34,11 @@ function editPolicy(policy) {
 		body: [field("Name", name), description.element,
 			field("Rules", rules, "HCL or JSON." + (policy === null ? "" : " A change applies to every token with this policy."))],
 		label: policy === null ? "Create" : "Save",
-		async run() {
-			const where = policy === null ? path("acl", "policy") : path("acl", "policy", policy.ID);
-			const current = policy === null ? {} : await readUnchanged(where, policy.ModifyIndex);
-			const response = await store(where, { ...current, Name: name.value, Description: description.value(), Rules: rules.value });
-			const warning = response.headers.get("X-Disco-Warning");
+		need: aclWrite,
+		async run(commit) {
+			const { warning } = await store(commit, KIND, policy, { Name: name.value, Description: description.value(), Rules: rules.value });
 
-			if (warning !== null)
+			if (warning)
 				infoDialog("The policy was saved with a warning", notice("warn", warning));
 			return (policy === null ? "Created " : "Saved ") + name.value + ".";
 		},

@@ -1,7 +1,7 @@
 /*
  * ACL roles, and what they grant.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, identities, linkChoice, links, readUnchanged, store } from "./acl.js";
+import { aclList, aclPage, aclWrite, deleteButton, descriptionField, editButton, identities, linkChoice, links, store } from "./acl.js";
 import { path } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { el, tags } from "./dom.js";
@@ -9,7 +9,7 @@ import { linkedTokens } from "./tokens.js";
 import { code, facts, field, input } from "./widgets.js";
 
 /** @type {import("./acl.js").Kind} */
-const KIND = { noun: "role", plural: "roles", id: r => r.ID, name: r => r.Name,
+const KIND = { noun: "role", plural: "roles", id: r => r.ID, name: r => r.Name, linksTo: ["policies"],
 	summary: "A role is a named set of policies and identities that tokens share." };
 
 /** @typedef {import("./widgets.js").View} View */
@@ -25,11 +25,9 @@ async function editRole(v, role) {
 			title: role === null ? "New role" : "Edit role",
 			body: [field("Name", name), description.element, policies.element],
 			label: role === null ? "Create" : "Save",
-			async run() {
-				const where = role === null ? path("acl", "role") : path("acl", "role", role.ID);
-				const current = role === null ? {} : await readUnchanged(where, role.ModifyIndex);
-
-				await store(where, { ...current, Name: name.value, Description: description.value(), Policies: policies.chosen() });
+			need: aclWrite,
+			async run(commit) {
+				await store(commit, KIND, role, { Name: name.value, Description: description.value(), Policies: policies.chosen() });
 				return (role === null ? "Created " : "Saved ") + name.value + ".";
 			},
 		});

@@ -2,10 +2,10 @@
  * The rollback of all keys with a prefix, like "discoctl kv rollback -recurse".  The
  * user confirms the plan that the view shows, and the servers apply no other.
  */
-import { get, path, send } from "./api.js";
+import { get, path } from "./api.js";
 import { author } from "./author.js";
 import { actionDialog, failure } from "./dialog.js";
-import { count, el, hash, put, table, time } from "./dom.js";
+import { count, el, hash, put, table, time, visible } from "./dom.js";
 import { list } from "./list.js";
 import { guard } from "./permissions.js";
 import { button, code, emptyState, loading, notice } from "./widgets.js";
@@ -35,23 +35,37 @@ const writes = plan => plan.Keys.length - steps(plan, "skip");
 /** @param {Plan} plan @returns {HTMLElement[]} */
 const warnings = plan => plan.Warnings.map(w => notice("warn", w));
 
+/**
+ * A plan leaves out the keys that are as they were at its version.
+ * @param {Plan} plan @param {Plan} later For the same version. @returns {boolean}
+ */
+function isCarriedOut(plan, later) {
+	const changed = new Set(later.Keys.map(k => k.Key));
+
+	return !later.Refusal && plan.Keys.every(k => k.Action === "skip" || !changed.has(k.Key));
+}
+
 /** @param {string} prefix @param {Plan} plan @param {() => Promise<void>} reload */
 function confirmPlan(prefix, plan, reload) {
-	const restored = steps(plan, "restore"), replaced = steps(plan, "revert");
+	const restored = steps(plan, "restore"), replaced = steps(plan, "revert"), params = { recurse: "", index: plan.Version };
 	const effects = [restored > 0 && "restores " + count(restored, "deleted key"), replaced > 0 && "replaces " + count(replaced, "current value")];
 
 	actionDialog({
 		title: "Roll back " + count(writes(plan), "key") + "?",
-		body: [el("p", {}, "This " + effects.filter(Boolean).join(" and "), prefix === "" ? "" : [" in ", code(prefix)],
+		body: [el("p", {}, "This " + effects.filter(Boolean).join(" and "), prefix === "" ? "" : [" in ", code(visible(prefix))],
 			replaced > 0 ? ". The values that it replaces stay in the history." : "."), warnings(plan)],
 		label: "Roll back",
 		danger: true,
-		async run() {
-			if (!await send("PUT", routeOf(prefix), { params: { recurse: "", index: plan.Version, cas: plan.ID } })) {
+		async run(commit, go) {
+			await commit("PUT", routeOf(prefix), {
+				params: { ...params, cas: plan.ID },
+				conflict: () => "Not rolled back: the plan has changed. Select Cancel to see the new plan.",
+				applied: async read => isCarriedOut(plan, await read(routeOf(prefix), params)),
+			}).catch(async error => {
 				await reload();
-				throw new Error("Not rolled back: the plan has changed. Select Cancel to see the new plan.");
-			}
-			location.hash = hash("kv", prefix);
+				throw error;
+			});
+			go(hash("kv", prefix));
 			return "Rolled back " + count(writes(plan), "key") + (plan.Incomplete ? ", but others may be missing or newer." : ".");
 		},
 	});
@@ -76,7 +90,7 @@ function changeTable(prefix, plan) {
 export function folderRollback(v, prefix) {
 	const place = el("div", {}, loading());
 	const keys = list([
-		{ name: "Key", wide: true, cell: (/** @type {Step} */ k) => k.Key },
+		{ name: "Key", wide: true, cell: (/** @type {Step} */ k) => visible(k.Key) },
 		{ name: "Action", cell: (/** @type {Step} */ k) => (ACTIONS[k.Action] ?? k.Action) + (k.Reason ? ": " + k.Reason : "") },
 	], (/** @type {Step} */ k) => k.Key, v.signal);
 

@@ -3,7 +3,7 @@
  * services, nodes and keys.  Instances are too many, so the servers filter them.
  */
 import { follow, path } from "./api.js";
-import { compare, el, hash, put, tags } from "./dom.js";
+import { compare, el, hash, put, tags, visible } from "./dom.js";
 import { keyAddress } from "./keys.js";
 import { withoutSidecars } from "./sidecars.js";
 import { filteredList, heading, notice } from "./widgets.js";
@@ -126,7 +126,7 @@ export function search(v) {
 		none: "There are no services, nodes or keys that you have permission to read.",
 		changed: () => searchInstances(TYPING_MS),
 		columns: [
-			{ name: "Name", wide: true, cell: r => el("a", { href: r.href }, r.name) },
+			{ name: "Name", wide: true, cell: r => el("a", { href: r.href }, visible(r.name)) },
 			{ name: "Type", cell: r => r.kind },
 			{ name: "Tags or address", cell: r => tags(r.details) },
 		],

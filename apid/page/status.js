@@ -9,6 +9,8 @@ import { ownerOf } from "./sidecars.js";
 
 const POLL_MS = 3000;
 export const FIRST_RESULT_MS = 300000;	/* a new check that stays critical for longer has probably failed */
+/** How the ID of a request for maintenance begins.  The servers store it as a passing check, which lists leave out. */
+export const MAINTENANCE_REQUEST = "_maintenance_request:";
 /** Checks that were registered up to this Raft index are older than that.  An "overdue" event follows each change. */
 export const overdue = { index: 0 };
 
@@ -37,6 +39,9 @@ export const UNUSABLE = ["critical", "waiting", "maintenance"];
 
 /** @param {string} status @param {string} [prefix] @returns {HTMLElement} */
 export const badge = (status, prefix = "") => state(status, prefix + (STATUSES.includes(status) ? LABELS[status] : status));
+
+/** @param {Check[]} checks @returns {Check[]} */
+export const withoutRequests = checks => checks.filter(c => !c.CheckID.startsWith(MAINTENANCE_REQUEST));
 
 /** @param {string[]} statuses @returns {string} */
 const worst = statuses => STATUSES.find(s => statuses.includes(s)) ?? "passing";
@@ -130,16 +135,18 @@ export function sidecarsOwn(checks) {
 }
 
 /**
- * A service is as bad as its worst instance or sidecar.  rank is for sorting.
+ * A service is as bad as its worst instance or sidecar.  rank is for sorting.  problems
+ * has every status other than passing that one of them has.
  * @param {Index} index @param {Service} s
- * @returns {{ status: string, rank: number, instances: Tally, sidecars: Tally }}
+ * @returns {{ status: string, problems: string[], rank: number, instances: Tally, sidecars: Tally }}
  */
 export function serviceHealth(index, s) {
 	const instances = tally(instancesOf(index, s)), proxies = s.sidecar ? instancesOf(index, s.sidecar) : [];
 	const sidecars = tally(proxies.map(sidecarsOwn)), status = worst([instances.status, sidecars.status]);
 
 	sidecars.down = !instances.down && sidecars.status !== "passing" && tally(proxies).down;
-	return { status, rank: STATUSES.indexOf(status) - (instances.down || sidecars.down ? STATUSES.length : 0), instances, sidecars };
+	return { status, problems: [instances, sidecars].flatMap(problemsOf),
+		rank: STATUSES.indexOf(status) - (instances.down || sidecars.down ? STATUSES.length : 0), instances, sidecars };
 }
 
 /**

@@ -3,6 +3,7 @@
  * of a view are made from one answer, the history.
  */
 import { follow, here, known, path } from "./api.js";
+import { agentTime } from "./clock.js";
 import { briefWords, leaderless, reach, spans, withGap, words } from "./day.js";
 import { svg } from "./dom.js";
 import { isCurrent, staleSince } from "./freshness.js";
@@ -68,14 +69,14 @@ export function followNodeDays(v, fn) {
  * changed without a row, and so waits for the next one.  A failure without a row may
  * also be older than the history's response, or have begun since the history stopped.
  */
-function recordedDay(keys, own, status, count) {
-	const now = Math.ceil(Date.now() / STEP_MS) * STEP_MS;
+function recordedDay(keys, { status, ...subject }) {
+	const now = Math.ceil(agentTime() / STEP_MS) * STEP_MS;
 
 	const old = past.days.get(keys[0]), end = old?.at(-1);
 	if (old !== undefined && !(end.state === "waiting" && status === "critical") && now - end.to <= (end.state === status ? 0 : STEP_MS))
 		return old;
 	const rows = keys.flatMap(k => past.of.get(k) || []).sort((a, b) => a.Index - b.Index);
-	const made = spans(rows, { own, count, status, since: past.since, from: now - DAY_MS, now });
+	const made = spans(rows, { ...subject, status, since: past.since, from: now - DAY_MS, now });
 	if (made.at(-1).assumed)
 		return isCurrent() ? made : [{ from: now - DAY_MS, to: now, state: "unknown", why: "" }];
 	if (made.at(-1).state === status)
@@ -84,20 +85,25 @@ function recordedDay(keys, own, status, count) {
 }
 
 /* Nothing passes before its Raft index `start`, without a leader, or while the view is not current. */
-function day(keys, own, status, count, start = 0) {
+function day(keys, subject, start = 0) {
 	if (past === null)
 		return null;
 	const began = start === 0 ? 0 : Date.parse(past.rows.find(r => r.Index >= start)?.Time) || Infinity;
 
 	return [{ from: 0, to: began, why: "" }, ...past.gaps, { from: staleSince() || Infinity, to: Infinity, why: "" }]
-		.reduce(withGap, recordedDay(keys, own, status, count));
+		.reduce(withGap, recordedDay(keys, subject));
 }
 
-/* status: the present one.  Of the nodes of a service their own checks count. */
-export const dayOfNode = (name, status) => day([ofInstance(name)], "member", status, 1, created.get(name));
-export const dayOfInstance = (node, id, status) => day([ofInstance(node, id), ofInstance(node)], "service", status, 1);
-export const dayOfService = (name, nodes, status, count) =>
-	day([ofService(name), ...Array.from(new Set(nodes), n => ofInstance(n))], "service", status, count);
+/* status: the present one. */
+export const dayOfNode = (name, status) => day([ofInstance(name)], { own: "member", status }, created.get(name));
+export const dayOfInstance = (node, id, status) => day([ofInstance(node, id), ofInstance(node)], { own: "service", status });
+
+/* hosts has the node of each instance.  A node's own checks count for as long as it has had an instance. */
+export function dayOfService(name, hosts, status, count) {
+	const nodes = new Set([...hosts ?? [], ...(past?.of.get(ofService(name)) ?? []).map(r => r.Node)]);
+
+	return day([ofService(name), ...Array.from(nodes, n => ofInstance(n))], { own: "service", status, count, hosts: hosts ?? [] });
+}
 
 /* Worse is higher, for who cannot see colours; the title says it in words. */
 export function strip(day = null) {

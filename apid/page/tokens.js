@@ -1,8 +1,7 @@
 /*
  * ACL tokens.  A secret is shown once, when its token is created.
  */
-import { aclList, aclPage, deleteButton, descriptionField, editButton, explainForm, identities, linkChoice, links, readUnchanged, store } from "./acl.js";
-import { path } from "./api.js";
+import { aclList, aclPage, aclWrite, deleteButton, descriptionField, editButton, explainForm, identities, linkChoice, links, store } from "./acl.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el, tags, time } from "./dom.js";
 import { code, facts, field, input } from "./widgets.js";
@@ -29,11 +28,15 @@ const ANONYMOUS = "00000000-0000-0000-0000-000000000002";
 const tokenName = t => t.Description || "Token " + t.AccessorID.slice(0, 8);
 
 /** @type {import("./acl.js").Kind} */
-const KIND = { noun: "token", plural: "tokens", id: t => t.AccessorID, name: tokenName,
+const KIND = { noun: "token", plural: "tokens", id: t => t.AccessorID, name: tokenName, linksTo: ["policies", "roles"],
 	summary: "A token identifies a client, and has the permissions of its policies and roles." };
 
 /** @param {Token[]} all @returns {import("./widgets.js").Content} */
 export const linkedTokens = all => all.length === 0 ? "None" : links("tokens", all.map(t => ({ ID: t.AccessorID, Name: tokenName(t) })));
+
+/** @returns {string} crypto.randomUUID() exists only with HTTPS or on localhost. */
+const randomUUID = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), b => b.toString(16).padStart(2, "0")).join("")
+	.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
 /** @param {{ SecretID: string }} token */
 function showSecret(token) {
@@ -49,26 +52,22 @@ async function editToken(v, token) {
 
 	if (policies === null || roles === null)
 		return;
-	const description = descriptionField(token?.Description), ttl = input("ttl", { placeholder: "24h" });
+	const description = descriptionField(token?.Description), ttl = input("ttl", { placeholder: "24h" }), AccessorID = randomUUID();
 
 	actionDialog({
 		title: token === null ? "New token" : "Edit token",
 		body: [description.element, policies.element, roles.element,
 			token === null ? field("Expires after", ttl, "Optional. Without it, the token does not expire.") : null],
 		label: token === null ? "Create" : "Save",
-		async run() {
-			const changes = { Description: description.value(), Policies: policies.chosen(), Roles: roles.chosen() };
+		need: aclWrite,
+		async run(commit) {
+			const { stored } = await store(commit, KIND, token, { Description: description.value(), Policies: policies.chosen(), Roles: roles.chosen(),
+				...token === null && { AccessorID, ExpirationTTL: ttl.value.trim() || undefined } });
 
-			if (token === null) {
-				const created = await store(path("acl", "token"), { ...changes, ExpirationTTL: ttl.value.trim() || undefined });
-
-				showSecret(JSON.parse(created.text));
-				return "Created the token.";
-			}
-			const where = path("acl", "token", token.AccessorID);
-
-			await store(where, { ...await readUnchanged(where, token.ModifyIndex), ...changes, SecretID: undefined });
-			return "Saved the token.";
+			if (token !== null)
+				return "Saved the token.";
+			showSecret(stored);
+			return "Created the token.";
 		},
 	});
 }

@@ -1,14 +1,14 @@
 /*
  * The history of a key: its versions, what each of them changed, and rollback.
  */
-import { get, path, send, watch } from "./api.js";
+import { get, path, watch } from "./api.js";
 import { author } from "./author.js";
 import { actionDialog, infoDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
-import { el, put, time } from "./dom.js";
-import { writeRefusal } from "./editor.js";
+import { el, put, time, visible } from "./dom.js";
+import { holds, readKey, writeRefusal } from "./editor.js";
 import { guard } from "./permissions.js";
-import { decodeValue } from "./value.js";
+import { bytesOf, decodeValue } from "./value.js";
 import { button, code, emptyState, loading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;
@@ -60,15 +60,22 @@ async function rollBack(left, key, version, refresh) {
 
 	actionDialog({
 		title: "Roll back to version " + version.ModifyIndex + "?",
-		body: [el("p", {}, "This makes the following changes to ", code(key), ":"), changes(current, version),
+		body: [el("p", {}, "This makes the following changes to ", code(visible(key)), ":"), changes(current, version),
 			current?.TTL ? notice("warn", "The key loses its TTL of " + current.TTL + ", and no longer expires.") : null],
 		label: "Roll back",
 		danger: true,
-		async run() {
-			if (!await send("PUT", path("disco", "kv", "rollback", key), { params }))
-				throw new Error("Not rolled back: another client has changed this key. Select Cancel to see the new version.");
+		async run(commit) {
+			await commit("PUT", path("disco", "kv", "rollback", key), {
+				params,
+				conflict: () => "Not rolled back: another client has changed this key. Select Cancel to see the new version.",
+				async applied(read) {
+					const entry = await readKey(read, key);
+
+					return holds(entry, bytesOf(version.Value ?? "")) && entry?.Flags === version.Flags && entry.ModifyIndex !== params.cas;
+				},
+			});
 			await refresh();
-			return "Rolled back " + key + ".";
+			return "Rolled back " + visible(key) + ".";
 		},
 	});
 }
@@ -77,14 +84,15 @@ async function rollBack(left, key, version, refresh) {
 function purge(key, refresh) {
 	actionDialog({
 		title: "Purge the history of this key?",
-		body: el("p", {}, "This permanently deletes the previous versions of ", code(key), ". The current value stays."),
+		body: el("p", {}, "This permanently deletes the previous versions of ", code(visible(key)), ". The current value stays."),
 		label: "Purge history",
 		danger: true,
-		async run() {
-			const purged = await send("DELETE", path("disco", "kv", "history", key));
+		async run(commit) {
+			const where = path("disco", "kv", "history", key);
 
+			await commit("DELETE", where, { applied: async read => (await read(where) ?? []).every((/** @type {Version} */ v) => v.Current) });
 			await refresh();
-			return purged ? "Purged the history of " + key + "." : "Nothing was purged: " + key + " has no history.";
+			return "The history of " + visible(key) + " is purged.";
 		},
 	});
 }

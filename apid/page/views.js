@@ -12,7 +12,7 @@ import { followHistory, followRuns, runOf, showRun, since } from "./past.js";
 import { instanceKey, showResorts } from "./resorts.js";
 import { isSidecarOf, SUFFIX, withoutSidecars } from "./sidecars.js";
 import { badge, checkStatus, indexChecks, LABELS, nodeBadges, nodeHealth, repeatIfOverdue, serviceBadges, serviceHealth, sidecarsOwn,
-	STATUSES, statusOf, UNUSABLE } from "./status.js";
+	STATUSES, statusOf, UNUSABLE, withoutRequests } from "./status.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, followNodeDays, strip, stripAndWords } from "./strip.js";
 import { showTopology } from "./topology.js";
 import { emptyState, facts, filteredList, heading, loading, notice, unknownState } from "./widgets.js";
@@ -82,7 +82,7 @@ export function services(v) {
 }
 
 function checkList(checks, withOwner = false) {
-	return checks.map(c => {
+	return withoutRequests(checks).map(c => {
 		const run = runOf(c);
 		const runner = /\(checked by [^()]+\)$/.exec(c.Output || "");
 
@@ -115,6 +115,7 @@ function service(v, name) {
 	const rows = filteredList(v, {
 		noun: "instance", key: instanceKey,
 		matches: i => [i.Service.ID, i.Node.Node, address(i), ...Object.values(labelsOf(i.Service)).flat()].join(" "),
+		exact: i => i.Service.ID + " " + i.Node.Node,
 		health: i => ({ status: statusOf(i.Checks) }),
 		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, statusOf(i.Checks)), here.node, sidecarsOf(i),
 			ownLabels(i.Service, common), resorted.has(instanceKey(i)), i.Checks.map(checkStatus)],
@@ -240,7 +241,7 @@ function node(v, name) {
 				{ name: "Port", n: true, cell: s => s.Port || "" },
 				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
 				{ name: "", cell: s => el("div", { class: "stack" }, instanceActions(n.Node, s, n.Checks)) },
-			], own),
+			], own, s => s.ID),
 			el("h2", {}, "Checks"), n.Checks.length === 0 ? none("This node has no health checks.") : checks]);
 	}
 	followRuns(v, drawChecks);
@@ -279,7 +280,7 @@ export async function checks(v) {
 	followRuns(v, rows.redraw);
 	followHistory(v, rows.redraw);
 	await follow(path("health", "state", UNUSABLE.includes(choice.value) ? "critical" : choice.value),
-		repeatIfOverdue(v.signal, (all, partial) => rows.set(all.filter(c => choice.value === "any" || checkStatus(c) === choice.value)
+		repeatIfOverdue(v.signal, (all, partial) => rows.set(withoutRequests(all).filter(c => choice.value === "any" || checkStatus(c) === choice.value)
 			.sort((a, b) => order(a) - order(b) || compare(a.Node, b.Node)), partial)),
 		{ ...v, params: ANY_SERVER });
 }

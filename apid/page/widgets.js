@@ -170,10 +170,12 @@ export function select(id, choices, selected) {
  * @property {Column<Row>[]} columns
  * @property {(row: Row) => string} key Returns a text that no other row has.
  * @property {(row: Row) => string} matches Returns the text that the filter searches.
+ * @property {(row: Row) => string} [exact] Returns the filter that a link to the row uses.  It hides the rows that only contain it.
+ * @property {() => string} [remark] Returns the end of the caption.
  * @property {Content} none The advice for an empty list.
  * @property {(row: Row) => any} [more] See list().
  * @property {Content} [tools] More controls beside the filter.
- * @property {(row: Row) => { status: string, rank?: number }} [health] Adds a filter by status, and sorting.
+ * @property {(row: Row) => { status: string, problems?: string[], rank?: number }} [health] Adds a filter by status, and sorting.
  * @property {(row: Row) => number} [instances] Adds sorting by this number.
  * @property {string} [order] The order until the user chooses one.  The default is by name.
  * @property {() => void} [changed] Runs when the user has changed the Choice.
@@ -194,7 +196,10 @@ const ORDERS = [["name", "name"], ["-name", "name, reversed"], ["health", "worst
  */
 function arrange(all, { search, health, sort }, o) {
 	const want = search.toLowerCase(), sign = sort.startsWith("-") ? -1 : 1;
-	const some = all.filter(r => (health === "" || o.health?.(r).status === health) &&
+	const named = all.filter(r => o.exact?.(r) === search);
+	/** @param {{ status: string, problems?: string[] }} [h] */
+	const hasHealth = h => h?.status === health || h?.problems?.includes(health);
+	const some = (named.length > 0 ? named : all).filter(r => (health === "" || hasHealth(o.health?.(r))) &&
 		(want === "" || o.matches(r).toLowerCase().includes(want)));
 	/** @param {Row} r */
 	const key = r => sort === "health" ? o.health?.(r).rank ?? STATUSES.indexOf(o.health?.(r).status ?? "") : o.instances?.(r) ?? 0;
@@ -258,7 +263,7 @@ export function filteredList(v, o) {
 		rows.element.hidden = some.length === 0;
 		rows.set((c.search || c.health ? matches + " of " : "") + count(size, o.noun, plural) +
 			(matches > some.length ? ". The first " + some.length + " are shown" : "") +
-			(partial && hasToken() && isCurrent() ? ". " + whyPartial(plural) : ""), some);
+			(partial && hasToken() && isCurrent() ? ". " + whyPartial(plural) : "") + (o.remark?.() ?? ""), some);
 	}
 
 	for (const control of [filter, health, sort])

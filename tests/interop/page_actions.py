@@ -97,7 +97,7 @@ def with_narrow_token():
     press("Cancel")
     use_token(MANAGER, "Master Token")
     open_key("other")
-    told.told(editor() == "theirs", "a new token discards unsaved text", editor())
+    told.told(editor() == "theirs", "a token of unknown permissions gets no unsaved text", editor())
 
 
 def create_and_delete():

@@ -12,8 +12,8 @@ sys.path.append("tests")
 import told  # noqa: E402
 from page_audit import audit  # noqa: E402
 from page_user import (api, appears, b, editor, entry, fill, finish, go,  # noqa: E402
-                       no_script_failed, open_key, press, shows, text, until, use_token, value,
-                       wait)
+                       new_token, no_script_failed, open_key, press, shows, text, until, use_token,
+                       value, wait)
 
 MANAGER, NODE2 = sys.argv[1], int(sys.argv[2])
 ODD_ID = "a\"b`c\\d (e)+<img src=x>"
@@ -27,11 +27,6 @@ def rows():
 
 def equal(what, fn, expected):
     told.within(what, lambda: fn() == expected, fn)
-
-
-def new_token(name, rules):
-    api("PUT", "acl/policy", {"Name": name, "Rules": rules})
-    return api("PUT", "acl/token", {"Description": name, "Policies": [{"Name": name}]})
 
 
 def register_many():

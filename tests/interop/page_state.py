@@ -11,15 +11,11 @@ import sys
 sys.path.append("tests")
 import told  # noqa: E402
 from chromium import call  # noqa: E402
-from page_user import (api, appears, b, editor, fill, go, no_script_failed, open_key,  # noqa: E402
-                       press, shows, text, token_named, until, use_token, value, wait)
+from page_user import (api, appears, b, editor, fill, go, new_token,  # noqa: E402
+                       no_script_failed, open_key, press, shows, text, token_named, until,
+                       use_token, value, wait)
 
 MANAGER, APID = sys.argv[1], int(sys.argv[2])
-
-
-def new_token(name, rules):
-    api("PUT", "acl/policy", {"Name": name, "Rules": rules})
-    return api("PUT", "acl/token", {"Description": name, "Policies": [{"Name": name}]})
 
 
 def register(node, instance, status, service="db"):

@@ -204,7 +204,13 @@ def failure_beside_deploy():
 def silent_failure():
     """The catalog cannot tell this failure from a new check, so only its age does."""
     def set_clock(minutes):
-        b.js("Date.now = () => new Date().getTime() + arguments[0] * 60000", minutes)
+        """The page takes the time from the agent's responses."""
+        b.js("""const original = window.original ??= fetch;
+            window.fetch = async (...args) => {
+              const r = await original(...args), headers = new Headers(r.headers);
+              headers.set("Date", new Date(Date.now() + arguments[0] * 60000).toUTCString());
+              return new Response(r.body, { status: r.status, headers });
+            };""", minutes)
 
     register("n8", "quiet-1", WAITING)
     register("n8", "quiet-2")
@@ -301,7 +307,8 @@ def random_states(rng, run):
     for status in ORDER:
         fill("health", FILTERS[status])
         agrees("the filter " + status, lambda: {row[0] for row in ours(rows())},
-               {name for name in services if worst[name] == status})
+               {name for name in services if (
+                   worst[name] == status or (status != PASSING and status in found[name]))})
     go("nodes")
     agrees("the nodes", lambda: {row[0]: row[1][0] for row in ours(rows())},
            {node: status_of(state) for node, state in nodes.items()})

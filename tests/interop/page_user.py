@@ -2,17 +2,21 @@
 The steps of a user of the web UI at 127.0.0.1:8500, and requests to its API.
 
 Importing this module starts the browser, b.  The test must call b.quit().
+It is Chromium, unless PAGE_BROWSER is "firefox".
 """
 import base64
 import http.client
 import json
+import os
 import time
 from urllib.parse import quote
 
+import chromium
+import firefox
 import told
-from chromium import Browser
 
-b = Browser()
+IN_FIREFOX = os.environ.get("PAGE_BROWSER") == "firefox"
+b = firefox.Browser() if IN_FIREFOX else chromium.Browser()
 # The part of the page that takes input: the topmost dialog, or else the view.
 ACTIVE = """
 const active = document.querySelector("#login[open]") ?? document.querySelector("dialog[open]") ??
@@ -131,6 +135,11 @@ def save(content):
     fill("value", content)
     press("Save")
     appears("Saved.")
+
+
+def new_token(name, rules, **fields):
+    api("PUT", "acl/policy", {"Name": name, "Rules": rules})
+    return api("PUT", "acl/token", {"Description": name, "Policies": [{"Name": name}], **fields})
 
 
 def token_named(name):
