@@ -86,6 +86,17 @@ on_noted(enum call_status status, const char *error, const uint8_t *, size_t,
 		    str_or(error, "no response"));
 }
 
+static void
+on_server_noted(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	c->leave_call = NULL;
+	on_noted(status, error, body, len, c);
+	server_leave(c->server, on_handed_over, c);
+}
+
 /* Returns true if the catalog's node is this host, and not a namesake. */
 static bool
 owns_node(const struct catalogd *c)
@@ -109,16 +120,22 @@ catalogd_leave(struct child *child, void *arg)
 {
 	struct catalogd		*c = arg;
 	const enum leave_cause	 cause = child_leave_cause(child);
+	const bool		 noted = cause == LEAVE_REQUESTED &&
+				    !has_consul_server(c);
 
 	if (c->leaving)
 		return;
-	if (cause == LEAVE_REQUESTED && !has_consul_server(c))
+	if (noted && c->server == NULL)
 		(void)send_departure(c, DEPARTURE_LEAVE, on_noted);
 	c->leaving = true;
 	/* Nothing may be registered again after the node has been removed. */
 	sync_stop(c->sync);
 	coord_send_stop(c->coord);
-	if (c->server != NULL)
+	/* A server that has begun to leave passes on no call. */
+	if (c->server != NULL && noted)
+		c->leave_call = send_departure(c, DEPARTURE_LEAVE,
+		    on_server_noted);
+	else if (c->server != NULL)
 		server_leave(c->server, on_handed_over, c);
 	else if (!c->conf.use_acl || c->conf.follower || c->lan.nservers == 0 ||
 	    !owns_node(c))
