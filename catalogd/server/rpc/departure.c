@@ -157,7 +157,7 @@ note_removal(struct server *srv, const struct departure *q, struct reply *r)
 	char			 kind[] = HISTORY_REMOVAL, to[] = "requested";
 	struct history_row	 row = { .kind = kind, .to = to, .why = q->kind };
 
-	if (member != NULL || stopped) {
+	if (member != NULL || (n != NULL && stopped)) {
 		row.node = n != NULL ? n->node : member->m.name;
 		row.address = n != NULL ? n->address : member->m.addr;
 		row.by = history_author(srv, r->acl, q->by);
