@@ -421,6 +421,10 @@ shown(enum key key, const struct values *vs, const struct config *c)
 	if (key == KEY_DNS_SERVE_STALE &&
 	    (v_set(vs, KEY_DNS_STALE) || v_set(vs, KEY_DNS_MAX_STALE)))
 		return v_set(vs, key);
+	/* In a file, their default would open an agent or discard its tokens. */
+	if (key == KEY_ACL_ENABLED || key == KEY_ACL_DEFAULT ||
+	    key == KEY_ACL_PERSIST)
+		return v_set(vs, key);
 	switch (k->type) {
 	case T_STR:
 		return effective(key, c) != NULL || k->def != NULL ||

@@ -132,7 +132,33 @@ START_TEST(only_a_key_that_says_allow_keeps_a_client_from_following)
 }
 END_TEST
 
+START_TEST(the_printed_configuration_grants_the_same_access)
+{
+	static const char *const blocks[] = {
+		"{}", "{\"enabled\": true}", "{\"default_policy\": \"deny\"}",
+		"{\"enabled\": false, \"default_policy\": \"allow\", "
+		"\"enable_token_persistence\": false}"
+	};
+
+	for (size_t i = 0; i < NELEM(blocks); i++) {
+		struct got	 g, again;
+		char		*text;
+
+		xasprintf(&text, "{" BASE ", \"acl\": %s}", blocks[i]);
+		build_ok(&g, text);
+		free(text);
+		build_ok(&again, text = config_show(&g.v, &g.c));
+		free(text);
+		ck_assert_msg(schema_equal(&conf_acl_schema, &g.c.catalog.acl,
+		    &again.c.catalog.acl), "%s", blocks[i]);
+		got_clear(&again);
+		got_clear(&g);
+	}
+}
+END_TEST
+
 UNIT_MAIN("discod_acl",
+    the_printed_configuration_grants_the_same_access,
     only_a_key_that_says_allow_keeps_a_client_from_following,
     a_present_name_counts_before_a_former_one,
     access_control_is_off_where_nobody_asks_for_it,
