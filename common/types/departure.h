@@ -19,7 +19,10 @@
 /* The kind of the history's row for those two. */
 #define HISTORY_REMOVAL		"removal"
 
-/* Disco.Departure.  The response is true if it has removed a stopped node. */
+/*
+ * Disco.Departure.  The response is true if the node was stopped, or had left
+ * without such a command.  Gossip may have forgotten such a node.
+ */
 #define DEPARTURE(F, T)							\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , node, "Node", 0, NULL)				\

@@ -3,6 +3,7 @@
  * removes one; see common/types/departure.h.
  */
 #include <stdlib.h>
+#include <strings.h>
 
 #include "catalogd/server/cluster/member_rules.h"
 #include "catalogd/server/cluster/reconcile.h"
@@ -147,6 +148,40 @@ stop_node(struct server *srv, const char *name, struct wbuf *entry,
 
 /* ---- a removal ---- */
 
+struct leave_search {
+	const char	*node;
+	bool		 left, requested;	/* since it was last alive */
+};
+
+static bool
+follow_leaves(const struct history_row *row, void *arg)
+{
+	struct leave_search	*x = arg;
+
+	if (strcasecmp(str_or(row->node, ""), x->node) != 0)
+		return true;
+	if (str_equal(row->kind, HISTORY_REMOVAL))
+		x->requested = true;
+	else if (str_equal(row->kind, HISTORY_MEMBER)) {
+		x->left = str_equal(row->to, "left");
+		x->requested &= !str_equal(row->to, "alive");
+	}
+	return true;
+}
+
+/*
+ * Returns true if the node has left, and no operator has accepted that yet.  Only
+ * the history knows such a node after a restart of the servers.
+ */
+static bool
+has_left_unasked(const struct server *srv, const char *node)
+{
+	struct leave_search	x = { .node = node };
+
+	store_each_history(srv->store, follow_leaves, &x);
+	return x.left && !x.requested;
+}
+
 /* Gossip removes any other node, which may still refute a forced leave. */
 static void
 note_removal(struct server *srv, const struct departure *q, struct reply *r)
@@ -154,19 +189,26 @@ note_removal(struct server *srv, const struct departure *q, struct reply *r)
 	const struct member_row	*member = member_find(srv, q->node);
 	const struct node	*n = store_node(srv->store, q->node);
 	const bool		 stopped = member_is_stopped(srv, q->node);
+	const bool		 left = n == NULL && has_left_unasked(srv, q->node);
 	char			 kind[] = HISTORY_REMOVAL, to[] = "requested";
 	struct history_row	 row = { .kind = kind, .to = to, .why = q->kind };
 
-	if (member != NULL || (n != NULL && stopped)) {
-		row.node = n != NULL ? n->node : member->m.name;
-		row.address = n != NULL ? n->address : member->m.addr;
+	if (n != NULL && (member != NULL || stopped)) {
+		row.node = n->node;
+		row.address = n->address;
+	} else if (member != NULL) {
+		row.node = member->m.name;
+		row.address = member->m.addr;
+	} else if (left)
+		row.node = q->node;
+	if (row.node != NULL) {
 		row.by = history_author(srv, r->acl, q->by);
 		history_add_row(srv, &row);
 		free(row.by);
 	}
 	if (stopped)
 		leader_deregister_node(srv, q->node, "left");
-	mp_bool(&r->body, stopped);
+	mp_bool(&r->body, stopped || left);
 }
 
 static void
