@@ -25,6 +25,7 @@ const SERVERS_MS = 30000;
 const WRITERS_MS = 10000, WRITERS_SHOWN = 5;
 const BUSY_WRITES = 600, BUSY_BYTES = 1e6;	/* in ten minutes */
 const REASONS_SHOWN = 3;
+const STOPPED = "Agent was stopped";	/* SERF_STOPPED in common/types/departure.h */
 
 /* A dead node's other checks say nothing, so its failure explains the rest.  Otherwise the oldest does. */
 function causeOf(checks, status) {
@@ -35,7 +36,7 @@ function causeOf(checks, status) {
 
 function reason(c) {
 	if (c.CheckID === "serfHealth")
-		return "the agent is unreachable";
+		return c.Output === STOPPED ? "the agent was stopped" : "the agent is unreachable";
 	if (checkStatus(c) === "maintenance")
 		return (c.ServiceID || "the node") + " is in maintenance" + (c.Notes ? ": " + c.Notes : "");
 	return c.Name + (checkStatus(c) === "waiting" ? " has not run yet" : ": " + (c.Output.trim().split("\n")[0] || "no output"));

@@ -124,6 +124,18 @@ def changes():
     use_token(MANAGER, "Master")
 
 
+def stopped_agent():
+    def shown():
+        """The leader removes a member that gossip lacks, so this registers it again."""
+        api("PUT", "catalog/register", {"Node": "off", "Address": "192.0.2.9", "Check": {
+            "CheckID": "serfHealth", "Name": "Serf", "Output": "Agent was stopped"}})
+        return "the agent was stopped" in text()
+
+    go("now")
+    told.within("a stopped agent is not called unreachable", shown, text)
+    api("PUT", "catalog/deregister", {"Node": "off"})
+
+
 def intention():
     go("intentions")
     press("New intention")
@@ -238,6 +250,7 @@ try:
     earlier_outage()
     bad_deploy()
     changes()
+    stopped_agent()
     intention()
     deleted_policy()
     filters()
