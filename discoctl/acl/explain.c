@@ -9,10 +9,9 @@
 #include "common/acl/explain.h"
 #include "common/privsep/method.h"
 #include "common/base/util.h"
-#include "common/types/msg.h"
-#include "common/types/names.h"
 #include "discoctl/acl/acl.h"
 #include "discoctl/acl/cmd.h"
+#include "discoctl/lib/permission.h"
 
 #define STATUS_NO	2
 
@@ -116,28 +115,6 @@ default_of(const struct json *self)
 	    ACL_DEFAULT_DENY;
 }
 
-/* Returns true if the agent lists live servers, and all of them deny by default. */
-static bool
-servers_deny(struct ctl *c)
-{
-	struct answer	members;
-	size_t		servers = 0, closed = 0;
-
-	(void)request(c, "GET", "/v1/agent/members", NULL, NULL, &members);
-	for (const struct json *j = members.json != NULL ? members.json->child :
-	    NULL; j != NULL; j = j->next) {
-		const struct json	*tags = json_get(j, "Tags");
-
-		if (!str_equal(text_of(tags, "role"), "consul") ||
-		    number_of(j, "Status") != MEMBER_ALIVE)
-			continue;
-		servers++;
-		closed += strstr(text_of(tags, TAG_DENY), TAG_DENY_REQUESTS) != NULL;
-	}
-	answer_free(&members);
-	return servers > 0 && closed == servers;
-}
-
 /* By its secret, or else by its accessor or the beginning of that. */
 static int
 read_token(struct ctl *c, const char *arg, struct answer *ans)
@@ -171,8 +148,8 @@ decide(struct ctl *c, const struct json *token, const struct acl_permission *q)
 	source.arg = c;
 	source.datacenter = text_of(json_get(self.json, "Config"),
 	    "Datacenter");
-	source.otherwise = q->resource != ACL_AGENT && servers_deny(c) ?
-	    ACL_DEFAULT_DENY : default_of(self.json);
+	source.otherwise = q->resource != ACL_AGENT &&
+	    permission_servers_deny(c) ? ACL_DEFAULT_DENY : default_of(self.json);
 	if ((allowed = acl_explain_token(token, &source, q, &why)) != -1)
 		printf("%s: %s\n", allowed == 1 ? "yes" : "no", why);
 	else if (why != NULL)

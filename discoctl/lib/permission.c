@@ -2,9 +2,12 @@
  * Queries about the caller's own permissions: see permission.h.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/util.h"
 #include "common/types/errors.h"
+#include "common/types/msg.h"
+#include "common/types/names.h"
 #include "discoctl/lib/permission.h"
 
 static char *
@@ -89,26 +92,51 @@ permission_test_current(struct ctl *c, enum permission_scope scope,
 	    permission_test(c, scope, resource, access, name);
 }
 
-bool
-permission_servers_lack_acls(struct ctl *c, const char *datacenter)
+/* Returns true if the agent lists servers, and the test is true for each. */
+static bool
+all_servers(struct ctl *c, bool (*test)(const struct json *, const char *),
+    const char *arg)
 {
 	struct answer	members;
-	size_t		servers = 0, open = 0;
+	size_t		servers = 0, matches = 0;
 
 	(void)request(c, "GET", "/v1/agent/members", NULL, NULL, &members);
 	for (const struct json *j = members.json != NULL ? members.json->child :
-	    NULL; j != NULL; j = j->next) {
-		const struct json	*tags = json_get(j, "Tags");
-
-		if (!str_equal(text_of(tags, "role"), "consul"))
-			continue;
-		servers++;
-		open += str_equal(str_or(text_of(tags, "acls"), "0"), "0") &&
-		    (str_empty(datacenter) ||
-		    str_equal(text_of(tags, "dc"), datacenter));
-	}
+	    NULL; j != NULL; j = j->next)
+		if (str_equal(text_of(json_get(j, "Tags"), "role"), "consul")) {
+			servers++;
+			matches += test(j, arg);
+		}
 	answer_free(&members);
-	return servers > 0 && open == servers;
+	return servers > 0 && matches == servers;
+}
+
+static bool
+lacks_acls(const struct json *member, const char *datacenter)
+{
+	const struct json	*tags = json_get(member, "Tags");
+
+	return str_equal(str_or(text_of(tags, "acls"), "0"), "0") &&
+	    (str_empty(datacenter) || str_equal(text_of(tags, "dc"), datacenter));
+}
+
+bool
+permission_servers_lack_acls(struct ctl *c, const char *datacenter)
+{
+	return all_servers(c, lacks_acls, datacenter);
+}
+
+static bool
+denies_or_has_left(const struct json *member, const char *what)
+{
+	return number_of(member, "Status") == MEMBER_LEFT ||
+	    strstr(text_of(json_get(member, "Tags"), TAG_DENY), what) != NULL;
+}
+
+bool
+permission_servers_deny(struct ctl *c)
+{
+	return all_servers(c, denies_or_has_left, TAG_DENY_REQUESTS);
 }
 
 /* A client caches permissions, so it can miss a rule that has just changed. */

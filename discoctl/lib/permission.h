@@ -42,6 +42,8 @@ enum permission permission_test_current(struct ctl *, enum permission_scope,
  * proves less, because a client without ACLs gives it in any cluster.
  */
 bool permission_servers_lack_acls(struct ctl *, const char *datacenter);
+/* Returns true if the servers that the agent lists all deny by default. */
+bool permission_servers_deny(struct ctl *);
 
 /* The names that a list can contain. */
 struct list_names {
