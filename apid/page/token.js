@@ -3,8 +3,8 @@
  * api.js holds it, unless the user chooses to keep it in the tab's sessionStorage.
  *
  * When the token changes or ends, the next user must find nothing of the last one.  The
- * responses under way are dropped, and the view is drawn again.  A "tokenchange" event tells
- * every module that keeps data beyond a view to discard it, or to hand it to drafts.js.
+ * responses under way are dropped, and the view is drawn again.  A "tokenchange" event makes
+ * every module that keeps data beyond a view discard it, or hand it to drafts.js.
  * A "signout" event follows if the token was cleared or deleted.
  */
 import { currentToken, endSession, follow, get, hasToken, here, known, meet, path, probe, useToken, watchRefusals } from "./api.js";
