@@ -276,7 +276,8 @@ read_members(struct input *in, struct json *root)
 		return -1;
 	}
 	if (root->child == NULL)
-		warn_unused(in, "%s is empty, and defines no service", in->path);
+		fprintf(stderr, "Warning: %s is empty, and defines no service\n",
+		    in->path);
 	for (struct json *j = root->child; j != NULL; j = j->next) {
 		if (classify(j) == MEMBER_MISPLACED)
 			return refuse_misplaced(in, j);
