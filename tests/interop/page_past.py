@@ -19,7 +19,7 @@ from page_user import (api, appears, b, editor, fill, finish, go, no_script_fail
 
 MANAGER, SERVER = sys.argv[1], [int(pid) for pid in sys.argv[2:]]
 PAUSE_S = 12        # a shorter time without a leader is not recorded
-WINDOWS = 8
+WINDOWS = 3         # if all of them block, the browser still has connections to load a page
 
 
 def register(node, service, status="passing", check="probe", instance=None):
@@ -214,32 +214,40 @@ def node_page():
 
 
 def windows():
-    """Each window reports how many blocking queries it has open."""
-    first, others = call("GET", b.at + "/window"), []
+    """Each window reports its open blocking queries, and its polls since the last of them.
+
+    A window also has no blocking query for a moment after a change, but then it polls only once.
+    """
+    def states():
+        return b.js("return Object.values(seen)")
+
+    first = call("GET", b.at + "/window")
     api("PUT", "kv/note", "old")
     open_key("note")
     for i in range(WINDOWS):
         if i > 0:
-            others.append(call("POST", b.at + "/window/new", {"type": "window"})["handle"])
-            call("POST", b.at + "/window", {"handle": others[-1]})
+            handle = call("POST", b.at + "/window/new", {"type": "window"})["handle"]
+            call("POST", b.at + "/window", {"handle": handle})
             b.go("/ui/#/kv/note")
             appears("Modify index")
         b.js("""const original = fetch, channel = new BroadcastChannel("test");
-            let open = 0;
+            let open = 0, polls = 0;
             window.fetch = (url, options) => {
-              const n = Number(url.searchParams.has("wait"));
-              open += n;
-              return original(url, options).finally(() => { open -= n; });
+              const blocks = url.searchParams.has("wait");
+              open += blocks;
+              if (url.pathname === "/v1/kv/note")
+                polls = blocks ? 0 : polls + 1;
+              return original(url, options).finally(() => { open -= blocks; });
             };
             document.dispatchEvent(new Event("visibilitychange"));
             window.seen = {};
-            const report = () => seen[arguments[0]] = [document.hidden, open];
+            const report = () => seen[arguments[0]] = document.hidden ? "hidden" :
+              open === 0 && polls >= 3 ? "polls" : open + " open";
             channel.onmessage = e => Object.assign(seen, e.data);
             setInterval(() => channel.postMessage({ [arguments[0]]: report() }), 300)""", i)
+    equal("of several visible windows, only the last holds a blocking query",
+          states, ["polls"] * (WINDOWS - 1) + ["1 open"])
     api("PUT", "kv/note", "new")
-    wait("the change", lambda: editor() == "new")
-    equal("of eight visible windows, only one holds a connection",
-          lambda: b.js("return Object.values(seen)"), [[False, 0]] * (WINDOWS - 1) + [[False, 1]])
     call("POST", b.at + "/window", {"handle": first})
     equal("the others still follow changes", editor, "new")
 
