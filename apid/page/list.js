@@ -41,7 +41,7 @@ function takeOver(old, fresh) {
  * row itself, and given to cells as row.more.  Returns { element, set(caption, rows) }.
  */
 export function list(columns, key, signal, more = /** @type {(row: any) => any} */ (() => null)) {
-	const caption = el("caption");
+	const caption = el("caption", {}, "No data");	/* until set(), which a denied view never calls */
 	const table = el("table", {}, caption, head(columns));
 	const seen = new IntersectionObserver(on => on.forEach(e => e.isIntersecting ? draw(e.target) : clear(e.target)),
 		{ rootMargin: NEAR });

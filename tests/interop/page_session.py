@@ -149,6 +149,7 @@ def expiry():
     b.keys("a/b")
     told.told(not asks() and b.js("return location.hash") == "#/kv",
               "and nothing takes the keys that follow", body())
+    audit(b, "an expired token")
     use_token(MANAGER, "Master")
     appears("Slashes separate folders")
     finish("Create")
