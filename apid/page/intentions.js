@@ -80,8 +80,14 @@ async function save(commit, x, old) {
 }
 
 /**
- * Deletes the intention for a peer or a sameness group from its entry.  The
- * route by names would delete the one for the local service of that name.
+ * Returns true if only its entry can address the intention.  The route by names rejects a source
+ * with a slash, and takes that of a peer or a sameness group for the local service of that name.
+ * @param {Intention} x @returns {boolean}
+ */
+const needsEntry = x => sourceOrigin(x) !== "" || (!x.ID && x.SourceName.includes("/"));
+
+/**
+ * Deletes the intention from the configuration entry of its destination.
  * @param {Commit} commit @param {Intention} x
  */
 async function deleteFromEntry(commit, x) {
@@ -132,7 +138,7 @@ function deleteIntention(x, refresh) {
 		label: "Delete",
 		danger: true,
 		async run(commit) {
-			await (sourceOrigin(x) ? deleteFromEntry(commit, x) : write(commit, "DELETE", x));
+			await (needsEntry(x) ? deleteFromEntry(commit, x) : write(commit, "DELETE", x));
 			await refresh();
 			return "Deleted the intention.";
 		},

@@ -137,6 +137,9 @@ def stopped_agent():
 
 
 def intention():
+    def stored():
+        return [(x["SourceName"], x["DestinationName"]) for x in api("GET", "connect/intentions")]
+
     go("intentions")
     press("New intention")
     for field, content in ("source", "default/api"), ("destination", "default/db"):
@@ -144,8 +147,15 @@ def intention():
         fill("check-" + field, content)
     fill("action", "deny")
     finish("Create")
-    got = [(x["SourceName"], x["DestinationName"]) for x in api("GET", "connect/intentions")]
-    told.told(got == [("api", "db")], "an intention's names lose the namespace default", got)
+    equal("an intention's names lose the namespace default", stored, [("api", "db")])
+    api("POST", "connect/intentions",
+        {"SourceName": "default/api", "DestinationName": "db", "Action": "deny"})
+    # A write by names removes the IDs of all intentions of that destination.
+    api("PUT", "connect/intentions/exact?source=api&destination=db", {"Action": "allow"})
+    appears("✓ allow")
+    press("Delete", "default/api")
+    press("Delete")
+    equal("one that was stored with the namespace can be deleted", stored, [("api", "db")])
 
 
 def deleted_policy():
