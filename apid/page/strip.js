@@ -72,7 +72,9 @@ export function followNodeDays(v, fn) {
 function recordedDay(keys, { status, ...subject }) {
 	const now = Math.ceil(agentTime() / STEP_MS) * STEP_MS;
 
-	const old = past.days.get(keys[0]), end = old?.at(-1);
+	/* The history can arrive before the list of instances that goes with it. */
+	const id = JSON.stringify([keys[0], subject.hosts]);
+	const old = past.days.get(id), end = old?.at(-1);
 	if (old !== undefined && !(end.state === "waiting" && status === "critical") && now - end.to <= (end.state === status ? 0 : STEP_MS))
 		return old;
 	const rows = keys.flatMap(k => past.of.get(k) || []).sort((a, b) => a.Index - b.Index);
@@ -80,7 +82,7 @@ function recordedDay(keys, { status, ...subject }) {
 	if (made.at(-1).assumed)
 		return isCurrent() ? made : [{ from: now - DAY_MS, to: now, state: "unknown", why: "" }];
 	if (made.at(-1).state === status)
-		past.days.set(keys[0], made);
+		past.days.set(id, made);
 	return made;
 }
 
