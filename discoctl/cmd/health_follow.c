@@ -411,7 +411,8 @@ static bool
 update(struct follower *f, struct service *s)
 {
 	const bool up = s->healthy >= f->min;
-	struct health_report r = { .count = { s->healthy, s->total },
+	struct health_report r = {
+	    .count = { .healthy = s->healthy, .total = s->total },
 	    .verdict = up ? HEALTHY_YES : HEALTHY_NO };
 
 	if (s->state == SERVICE_NEW && up)
