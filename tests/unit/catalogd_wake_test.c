@@ -153,14 +153,14 @@ apply(struct stage *t, enum store_entry type, struct schema *schema,
     const char *fmt, ...)
 {
 	struct wbuf entry;
-	char text[1024];
+	char *text;
 	va_list ap;
 	void *obj;
 
 	va_start(ap, fmt);
-	ck_assert_int_lt(vsnprintf(text, sizeof(text), fmt, ap), sizeof(text));
+	xvasprintf(&text, fmt, ap);
 	va_end(ap);
-	obj = decode(schema, xstrdup(text));
+	obj = decode(schema, text);
 	wb_init(&entry, 0);
 	wb_u8(&entry, type);
 	if (type == ENTRY_COORDINATES)
