@@ -136,8 +136,8 @@ START_TEST(the_printed_configuration_grants_the_same_access)
 {
 	static const char *const blocks[] = {
 		"{}", "{\"enabled\": true}", "{\"default_policy\": \"deny\"}",
-		"{\"enabled\": false, \"default_policy\": \"allow\", "
-		"\"enable_token_persistence\": false}"
+		("{\"enabled\": false, \"default_policy\": \"allow\", "
+		"\"enable_token_persistence\": false}")
 	};
 
 	for (size_t i = 0; i < NELEM(blocks); i++) {

@@ -581,7 +581,7 @@ put_own_files(void)
 
 static const char *const shared_options[] = {
 	"-config-dir data", "-config-dir data -config-format hcl", "-config-dir .",
-	"-config-file data/acl.hcl -config-file data/" RECORD_FILE
+	("-config-file data/acl.hcl -config-file data/" RECORD_FILE)
 };
 
 START_TEST(the_agents_own_files_are_no_configuration)
