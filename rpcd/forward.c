@@ -466,7 +466,7 @@ on_deadline(void *arg)
 {
 	struct link_call	*c = arg;
 
-	answer(c, CALL_TIMEOUT, ERR_CALL_PREFIX "i/o deadline reached",
+	answer(c, CALL_TIMEOUT, ERR_DEADLINE,
 	    NULL, 0);
 }
 

@@ -246,8 +246,6 @@ reply_bool(struct request *r, bool yes)
 	reply_done(r, 200);
 }
 
-#define DEADLINE_REACHED ERR_CALL_PREFIX "i/o deadline reached"
-
 /* The status that Consul's HTTP layer gives an error by its text. */
 static unsigned
 status_of(const char *error)
@@ -278,7 +276,7 @@ may_have_applied(enum call_status status, const char *error)
 		return true;
 	/* A server that forwards a call passes its own timeout on as text. */
 	return err_is_path_lost(error) || err_is_leadership_lost(error) ||
-	    err_is_timeout(error) || strstr(error, DEADLINE_REACHED) != NULL;
+	    err_is_timeout(error) || err_is_deadline(error);
 }
 
 void
@@ -310,7 +308,7 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 			    shown(r, error), error);
 		return;
 	case CALL_TIMEOUT:
-		reply_text(r, 500, DEADLINE_REACHED);
+		reply_text(r, 500, ERR_DEADLINE);
 		return;
 	case CALL_LOST:
 		/* What Consul says of a server that went in the middle. */

@@ -260,6 +260,12 @@ err_is_timeout(const char *error)
 }
 
 bool
+err_is_deadline(const char *error)
+{
+	return error != NULL && strstr(error, ERR_DEADLINE) != NULL;
+}
+
+bool
 err_is_unimplemented(const char *error)
 {
 	return caused_by(error, ERR_CANNOT_FIND);

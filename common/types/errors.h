@@ -110,6 +110,9 @@ bool err_is_path_lost(const char *);
 bool err_is_leadership_lost(const char *);
 /* A server gave up waiting for the call, so its outcome is unknown. */
 bool err_is_timeout(const char *);
+/* An agent on the path gave up waiting for its next hop. */
+#define ERR_DEADLINE ERR_CALL_PREFIX "i/o deadline reached"
+bool err_is_deadline(const char *);
 /* The server does not implement the method, or the method's whole service. */
 bool err_is_unimplemented(const char *);
 /* The server implements the service, but not this method of it. */
