@@ -238,6 +238,8 @@ START_TEST(restores_what_real_servers_saved_and_saves_it)
 	ck_assert_int_eq(archive_in_feed(in, snap, len), 0);
 	ck_assert_int_eq(archive_in_end(in, &before, &p, &n), 0);
 	setup(&b, true);
+	/* Some of the backups have tokens. */
+	b.w.srv->conf.acl.turned_off = true;
 	why = restore(&b, snap, len, 300);
 	ck_assert_msg(why == NULL, "%s", why);
 	ck_assert_uint_eq(b.w.nnames, 1);
