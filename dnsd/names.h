@@ -158,7 +158,7 @@ void names_unlinked(struct names *, uint64_t now);
 
 /* How long a view serves that is not confirmed.  At first: for ever. */
 void names_stale(struct names *, uint64_t ms);
-/* Sets how long queries are answered without a leader.  At first: for ever. */
+/* Sets how long dnsd answers queries without a leader.  At first: for ever. */
 void names_limit_leaderless(struct names *, uint64_t ms);
 /* Records whether the datacenter is without a leader. */
 void names_set_leaderless(struct names *, bool, uint64_t now);
