@@ -172,6 +172,14 @@ conditions_sweep(uint64_t now_ms)
 			}
 }
 
+/* now_ms may be the event loop's time, which is older than began_ms. */
+static bool
+is_delayed(const struct held *h, int delay_s, uint64_t now_ms)
+{
+	return delay_s > 0 && h->failures < FAILURES_SHOWN &&
+	    now_ms < h->began_ms + (uint64_t)delay_s * 1000;
+}
+
 static void
 list_kind(struct condition_report *r, size_t kind, uint64_t now_ms)
 {
@@ -182,8 +190,7 @@ list_kind(struct condition_report *r, size_t kind, uint64_t now_ms)
 	size_t				 n = 0;
 
 	for (h = held[kind]; h != NULL; h = h->next) {
-		if ((h->failures < FAILURES_SHOWN &&
-		    now_ms < h->began_ms + (uint64_t)row->delay_s * 1000) ||
+		if (is_delayed(h, row->delay_s, now_ms) ||
 		    ++n > CONDITION_SHOWN_MAX)
 			continue;
 		c = VEC_ADD(&r->conditions);

@@ -94,6 +94,16 @@ START_TEST(lapse_and_delay)
 }
 END_TEST
 
+START_TEST(no_delay_by_the_older_time_of_an_event_loop)
+{
+	uint64_t	before = in_seconds(0) - 1;
+
+	condition_set(CONDITION_DAEMON_RESTARTED, "dnsd", "crashed");
+	conditions_list(&report, before);
+	ck_assert_uint_eq(report.conditions.n, 1);
+}
+END_TEST
+
 START_TEST(work_is_shown_when_it_keeps_failing)
 {
 	for (int round = 0; round < 2; round++) {
@@ -263,6 +273,7 @@ main(void)
 	tcase_add_test(tc, set_and_clear);
 	tcase_add_test(tc, polled_ends_with_a_poll_that_does_not_set_it);
 	tcase_add_test(tc, lapse_and_delay);
+	tcase_add_test(tc, no_delay_by_the_older_time_of_an_event_loop);
 	tcase_add_test(tc, work_is_shown_when_it_keeps_failing);
 	tcase_add_test(tc, a_flood_is_bounded);
 	tcase_add_test(tc, a_subject_stays_one_word_of_a_command);
