@@ -282,7 +282,7 @@ def run(scenario: Callable[[int], Scenario], backup: bytes, problems: list[str])
 
 
 def unmeasured_kinds() -> set[str]:
-    table = Path("catalogd/store/entry.def").read_text()
+    table = Path("catalogd/server/store/entry.def").read_text()
     return (set(re.findall(r"^\w*ENTRY\((\w+),", table, re.M)) - SMALL
             - set(re.findall(r'Step\("(\w+)"', Path(__file__).read_text())))
 

@@ -29,7 +29,7 @@
 #define GRPC_PREFIX	5
 #define NODE_ITEM	INSTANCES_MAX	/* the node's bit among the instances */
 #define REDIAL_MS	1000	/* a stream that fails sooner redials at once */
-#define ELECTION_TRIES	24	/* as in catalogd/mirror/updater.c */
+#define ELECTION_TRIES	24	/* as in catalogd/agent/mirror/updater.c */
 /* scale_tokens.py creates these. */
 #define TOKEN_FORMAT	"%08x-0000-4000-8000-000000000001"
 
@@ -549,7 +549,7 @@ subscribe(void *arg)
 	rpc_subscribe(&w->task.rpc, &request);
 }
 
-/* Subscribes again as catalogd/mirror/updater.c does. */
+/* Subscribes again as catalogd/agent/mirror/updater.c does. */
 static void
 on_stream_failed(struct rpc *r, const char *error)
 {

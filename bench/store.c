@@ -10,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/base/util.h"
 
 static size_t

@@ -148,7 +148,7 @@ pass_to_catalogd(struct hand *h, struct stream *s, uint8_t type,
 	return NULL;
 }
 
-/* No dial has the id 0: see conns_dialed() in catalogd/raft/raft_conns.h. */
+/* No dial has the id 0: see conns_dialed() in catalogd/server/raft/raft_conns.h. */
 void
 hand_end_clear(struct hand *h, const char *why)
 {

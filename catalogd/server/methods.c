@@ -4,7 +4,7 @@
  */
 #include "catalogd/server/methods.h"
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/types/activity.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"

@@ -5,7 +5,7 @@
 #ifndef CATALOGD_TAKEOVER_CANVASS_H
 #define CATALOGD_TAKEOVER_CANVASS_H
 
-#include "catalogd/route.h"
+#include "catalogd/calls/route.h"
 #include "common/takeover/decide.h"
 
 struct canvass;

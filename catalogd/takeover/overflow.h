@@ -6,7 +6,7 @@
 #ifndef CATALOGD_TAKEOVER_OVERFLOW_H
 #define CATALOGD_TAKEOVER_OVERFLOW_H
 
-#include "catalogd/peers.h"
+#include "catalogd/calls/peers.h"
 #include "common/net/ev.h"
 
 struct overflow;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/follower/voter.h"
-#include "catalogd/handlers.h"
+#include "catalogd/server/follower/voter.h"
+#include "catalogd/node/handlers.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/takeover/canvass.h"
 #include "catalogd/takeover/overflow.h"

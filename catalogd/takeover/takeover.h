@@ -6,7 +6,7 @@
 #ifndef CATALOGD_TAKEOVER_TAKEOVER_H
 #define CATALOGD_TAKEOVER_TAKEOVER_H
 
-#include "catalogd/context.h"
+#include "catalogd/node/context.h"
 
 /*
  * On a follower, this opens the copy of Consul's log, or makes it from the

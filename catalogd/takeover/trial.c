@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/snapshot/import.h"
 #include "catalogd/takeover/trial.h"
 #include "common/base/file.h"

@@ -5,7 +5,7 @@
 #ifndef CATALOGD_TAKEOVER_TRIAL_H
 #define CATALOGD_TAKEOVER_TRIAL_H
 
-#include "catalogd/follower/copy.h"
+#include "catalogd/server/follower/copy.h"
 #include "common/net/ev.h"
 
 struct conf_catalog;

@@ -36,7 +36,7 @@
 	    d->grpc_use_tls)						\
 	K(H2PING, h2ping, CHECKD, 10, YES, YES, TEXT(h2ping),		\
 	    d->h2ping, d->h2ping_use_tls)				\
-	/* Only catalogd/external/ makes this kind. */			\
+	/* Only catalogd/agent/external/ makes this kind. */			\
 	K(PING, ping, CHECKD, 5, NO, NO, false, NULL, false)		\
 	K(ALIAS, alias, CATALOGD, 0, NO, NO, TEXT(alias_service) ||	\
 	    TEXT(alias_node), NULL, false)				\

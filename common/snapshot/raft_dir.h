@@ -1,6 +1,6 @@
 /*
  * Where a server keeps its log, as those see it who only want to know whether
- * there is one: catalogd/raft/ has the files.
+ * there is one: catalogd/server/raft/ has the files.
  */
 #ifndef COMMON_SNAPSHOT_RAFT_DIR_H
 #define COMMON_SNAPSHOT_RAFT_DIR_H

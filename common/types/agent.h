@@ -81,7 +81,7 @@ SCHEMA_DECLARE(agent_update, AGENT_UPDATE)
 	F(T, BOOL, , enable, "Enable", 0, NULL)				\
 	F(T, STR, , reason, "Reason", 0, NULL)				\
 	F(T, DUR, , lasts, "For", S_OPT, NULL) /* 0: until it is ended */ \
-	/* The agent ends it later; see catalogd/agent/restart.h. */	\
+	/* The agent ends it later; see catalogd/agent/registry/restart.h. */	\
 	F(T, BOOL, , until_healthy, "UntilHealthy", S_OPT, NULL)	\
 	/* It comes from the servers; see maintenance.h. */		\
 	F(T, BOOL, , requested, "Requested", S_OPT, NULL)

@@ -1,7 +1,7 @@
 /*
  * A witness: a follower's statement of its leader and term, which it sends with
  * a read that it forwards.  The leader counts it as that follower's confirmation
- * of its leadership; see rcore_witnessed() in catalogd/raft/raft_core.h.
+ * of its leadership; see rcore_witnessed() in catalogd/server/raft/raft_core.h.
  *
  * The IDs are those of Raft, which are random and end with a server's log.  A
  * zeroed struct states nothing.

@@ -8,7 +8,7 @@
  *
  * An open cluster that is running becomes a secure one in steps
  * (common/pki/secure_phase.h).  Servers follow their log, and clients a server
- * (catalogd_phase.c):
+ * (node/phase.c):
  *
  *	another process: keys, certificate, the order -> state.json
  *	    -> reload, with what the step makes of them -> gossipd starts anew

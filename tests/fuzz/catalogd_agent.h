@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/agent.h"
+#include "catalogd/agent/registry/lifecycle.h"
 
 static void no_check(const struct msg_check *m, void *a) { (void)m; (void)a; }
 static void no_id(const char *id, void *a) { (void)id; (void)a; }

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/store_config.h"
-#include "catalogd/store/store_import.h"
+#include "catalogd/server/store/store_config.h"
+#include "catalogd/server/store/store_import.h"
 #include "common/base/util.h"
 #include "common/entries/config_validate.h"
 

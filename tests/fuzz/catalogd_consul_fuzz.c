@@ -12,7 +12,7 @@
 
 #include "catalogd/server/snapshot/consul_raftdb.h"
 #include "catalogd/server/snapshot/consul_chunks.h"
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"

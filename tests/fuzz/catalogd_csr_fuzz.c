@@ -1,10 +1,10 @@
 /*
- * catalogd/ca: a request for a certificate that is taken can be signed, and
+ * catalogd/server/signer: a request for a certificate that is taken can be signed, and
  * what is made can be read; one that is refused says why and leaves nothing.
  */
 #include <stdlib.h>
 
-#include "catalogd/ca/ca.h"
+#include "catalogd/server/signer/ca.h"
 #include "common/base/util.h"
 
 #define CLUSTER "f1979616-f962-7096-a1a2-ba7692c48296"

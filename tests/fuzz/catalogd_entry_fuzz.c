@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/store.h"
-#include "catalogd/store/store_digest.h"
+#include "catalogd/server/store/store.h"
+#include "catalogd/server/store/store_digest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

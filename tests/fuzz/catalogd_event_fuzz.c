@@ -3,7 +3,7 @@
  * read is written and read again and has to be the same, its filters run
  * against this node, and it goes into the list.
  */
-#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/registry/agent_register.h"
 #include "catalogd/agent/api/user_event.h"
 #include "tests/fuzz/catalogd_agent.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/follower/core.h"
+#include "catalogd/server/follower/core.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

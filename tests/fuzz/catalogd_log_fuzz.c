@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "catalogd/raft/raft_log.h"
+#include "catalogd/server/raft/raft_log.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/mirror/rowset.h"
+#include "catalogd/agent/mirror/rowset.h"
 #include "common/codec/msgpack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

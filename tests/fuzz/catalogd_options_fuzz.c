@@ -1,11 +1,11 @@
 /*
- * catalogd/ca: whatever an operator writes as the CA's configuration is taken
+ * catalogd/server/signer: whatever an operator writes as the CA's configuration is taken
  * or refused with a reason, is the same as itself, and hides its key.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/ca/ca_options.h"
+#include "catalogd/server/signer/ca_options.h"
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 

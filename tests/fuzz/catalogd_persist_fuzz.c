@@ -4,12 +4,12 @@
  */
 #include <zlib.h>
 
-#include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/agent_ports.h"
-#include "catalogd/agent/journaled_file.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/reserved_ids.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/agent_persist.h"
+#include "catalogd/agent/registry/agent_ports.h"
+#include "catalogd/agent/registry/journaled_file.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/reserved_ids.h"
+#include "catalogd/agent/registry/restore.h"
 #include "tests/fuzz/catalogd_agent.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);

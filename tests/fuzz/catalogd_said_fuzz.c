@@ -5,8 +5,8 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/views/overlay.h"
-#include "catalogd/views/views_build.h"
+#include "catalogd/agent/views/overlay.h"
+#include "catalogd/agent/views/views_build.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

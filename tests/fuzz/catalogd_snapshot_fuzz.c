@@ -9,7 +9,7 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/snapshot/archive.h"
 
 #define STATE_MAX (1u << 20)

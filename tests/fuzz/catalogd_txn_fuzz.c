@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/raft/raft_core.h"
-#include "catalogd/raft/raft_wire.h"
+#include "catalogd/server/raft/raft_core.h"
+#include "catalogd/server/raft/raft_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

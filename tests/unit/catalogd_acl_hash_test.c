@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/blake2b.h"
-#include "catalogd/store/store_acl_hash.h"
+#include "catalogd/server/store/blake2b.h"
+#include "catalogd/server/store/store_acl_hash.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 

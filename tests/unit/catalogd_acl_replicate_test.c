@@ -9,7 +9,7 @@
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_acl_hash.h"
+#include "catalogd/server/store/store_acl_hash.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"

@@ -1,8 +1,8 @@
 /*
  * The hints of a node's instances, from the statuses and hints of their checks.
  */
-#include "catalogd/agent/hints.h"
-#include "catalogd/agent/remove.h"
+#include "catalogd/agent/registry/hints.h"
+#include "catalogd/agent/registry/remove.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static struct effects	 fx;

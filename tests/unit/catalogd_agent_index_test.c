@@ -2,10 +2,10 @@
  * The agent's indexes of service names, deadlines and aliases.  Seeded random
  * operations are compared with full scans, and the work for one is counted.
  */
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/remove.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/maintenance.h"
+#include "catalogd/agent/registry/remove.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static struct agent_error failure;

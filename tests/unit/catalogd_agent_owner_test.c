@@ -3,9 +3,9 @@
  */
 #include <errno.h>
 
-#include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/agent_owner.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

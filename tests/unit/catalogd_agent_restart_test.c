@@ -2,9 +2,9 @@
  * The end of a planned restart.  Seeded random requests and results are compared
  * with a model of when the maintenance must end.
  */
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/restart.h"
+#include "catalogd/agent/registry/maintenance.h"
+#include "catalogd/agent/registry/remove.h"
+#include "catalogd/agent/registry/restart.h"
 #include "common/types/names.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

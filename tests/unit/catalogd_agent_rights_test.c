@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/reserved_ids.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/reserved_ids.h"
+#include "catalogd/agent/registry/restore.h"
 #include "common/privsep/method.h"
 #include "common/types/connect.h"
 #include "tests/unit/catalogd_agent_unit.h"

@@ -2,12 +2,12 @@
  * This node's own services and checks: what is registered, how states change,
  * what a reload does, methods.
  */
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/remembered.h"
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/maintenance.h"
+#include "catalogd/agent/registry/remembered.h"
+#include "catalogd/agent/registry/remove.h"
+#include "catalogd/agent/registry/restore.h"
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

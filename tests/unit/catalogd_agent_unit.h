@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent.h"
-#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/registry/agent.h"
+#include "catalogd/agent/registry/agent_register.h"
 #include "catalogd/agent/api/api.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "common/base/duration.h"
 #include "tests/unit/common_unit.h"
 

@@ -2,9 +2,9 @@
  * The calls that wait in the agent: a change wakes all that it concerns, and no
  * others.
  */
-#include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/registry/agent_ports.h"
 #include "catalogd/agent/api/request.h"
-#include "catalogd/agent/touch.h"
+#include "catalogd/agent/registry/touch.h"
 #include "common/types/connect.h"
 #include "common/types/errors.h"
 #include "common/types/shared.h"

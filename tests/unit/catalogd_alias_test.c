@@ -3,10 +3,10 @@
  */
 #include <time.h>
 
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/alias.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/alias.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/restore.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static struct agent_error failure;

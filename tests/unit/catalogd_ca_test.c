@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/ca/ca.h"
+#include "catalogd/server/signer/ca.h"
 #include "common/pki/enrollment.h"
 #include "common/pki/identity.h"
 #include "common/pki/x509.h"

@@ -3,8 +3,8 @@
  */
 #include <semaphore.h>
 
-#include "catalogd/agent/agent_files.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/agent_files.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "common/base/log.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"

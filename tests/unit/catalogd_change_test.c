@@ -5,12 +5,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "catalogd/agent/agent_files.h"
-#include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/remembered.h"
+#include "catalogd/agent/registry/agent_files.h"
+#include "catalogd/agent/registry/agent_persist.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/maintenance.h"
+#include "catalogd/agent/registry/remembered.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/types/names.h"

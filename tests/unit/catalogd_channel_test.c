@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/mirror/channel.h"
+#include "catalogd/agent/mirror/channel.h"
 #include "catalogd/server/core/propose.h"
 #include "common/grpc/grpc.h"
 #include "catalogd/server/stream/listener.h"

@@ -4,8 +4,8 @@
  */
 #include <strings.h>
 
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/remove.h"
+#include "catalogd/agent/registry/restore.h"
 #include "common/model/definition.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

@@ -11,7 +11,7 @@
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"

@@ -2,7 +2,7 @@
  * The rules between configuration entries: which chains a write validates, and
  * that the results of a log do not depend on that.
  */
-#include "catalogd/store/store_config_i.h"
+#include "catalogd/server/store/store_config_i.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 

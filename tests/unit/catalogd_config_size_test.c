@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/server/store/store_config.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_validate.h"

@@ -1,12 +1,12 @@
 /*
  * The services of containers, beside those from files and the API.
  */
-#include "catalogd/agent/agent_containers.h"
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/container_wait.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/restore.h"
+#include "catalogd/agent/registry/agent_containers.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/container_wait.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/remove.h"
+#include "catalogd/agent/registry/restore.h"
 #include "catalogd/agent/sync/refusal.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

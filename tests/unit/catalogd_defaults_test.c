@@ -3,7 +3,7 @@
  */
 #include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/request.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "common/base/limit.h"
 #include "common/codec/msgpack.h"
 #include "common/types/limits.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/raft/raft.h"
+#include "catalogd/server/raft/raft.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/state.h"
 #include "common/codec/msgpack.h"

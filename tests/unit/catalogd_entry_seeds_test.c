@@ -5,7 +5,7 @@
 #include <glob.h>
 #include <stdlib.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/base/file.h"
 #include "tests/unit/common_unit.h"
 
@@ -38,7 +38,7 @@ START_TEST(each_kind_of_entry_has_a_seed)
 {
 	static const uint8_t types[] = {
 #define ENTRY_ROW(name, type, since, flags) type,
-#include "catalogd/store/entry.def"
+#include "catalogd/server/store/entry.def"
 	};
 	bool	accepted[UINT8_MAX + 1] = { false };
 	glob_t	files;

@@ -2,10 +2,10 @@
  * User events: the payload that travels, whom it is for, the ring, firing and
  * waiting.
  */
-#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/registry/agent_register.h"
 #include "catalogd/agent/api/api.h"
 #include "catalogd/agent/api/user_event.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

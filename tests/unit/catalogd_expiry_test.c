@@ -10,13 +10,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/raft_disk_int.h"
-#include "catalogd/raft/raft_i.h"
+#include "catalogd/server/raft/raft_disk_int.h"
+#include "catalogd/server/raft/raft_i.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/expiry.h"
-#include "catalogd/store/store_lease.h"
+#include "catalogd/server/store/store_lease.h"
 #include "common/base/duration.h"
 #include "common/base/progress.h"
 #include "common/base/util.h"

@@ -3,10 +3,10 @@
  */
 #include <stdio.h>
 
-#include "catalogd/external/demand.h"
-#include "catalogd/external/rendezvous.h"
-#include "catalogd/external/row.h"
-#include "catalogd/external/share.h"
+#include "catalogd/agent/external/demand.h"
+#include "catalogd/agent/external/rendezvous.h"
+#include "catalogd/agent/external/row.h"
+#include "catalogd/agent/external/share.h"
 #include "common/model/check_kind.h"
 #include "tests/unit/catalogd_store_unit.h"
 

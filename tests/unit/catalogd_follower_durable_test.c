@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/follower/copy_disk.h"
-#include "catalogd/follower/voter.h"
+#include "catalogd/server/follower/copy_disk.h"
+#include "catalogd/server/follower/voter.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/follower/core.h"
+#include "catalogd/server/follower/core.h"
 #include "common/base/util.h"
 #include "common/takeover/decide.h"
 #include "tests/unit/common_unit.h"

@@ -4,7 +4,7 @@
  */
 #include <sys/socket.h>
 
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "catalogd/agent/sync/coord_send.h"
 #include "catalogd/server/pool/pool.h"
 #include "common/codec/msgpack.h"

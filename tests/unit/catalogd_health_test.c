@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/views/health.h"
+#include "catalogd/agent/views/health.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"

@@ -4,9 +4,9 @@
  */
 #include <stdio.h>
 
-#include "catalogd/store/store_config.h"
-#include "catalogd/store/store_level.h"
-#include "catalogd/store/store_rule_history.h"
+#include "catalogd/server/store/store_config.h"
+#include "catalogd/server/store/store_level.h"
+#include "catalogd/server/store/store_rule_history.h"
 #include "common/base/duration.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_entry.h"

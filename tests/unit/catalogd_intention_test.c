@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "catalogd/server/acl/replicate_config.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/server/store/store_config.h"
 #include "common/entries/config_validate.h"
 #include "common/entries/intention.h"
 #include "common/schema/walk.h"

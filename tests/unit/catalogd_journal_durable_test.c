@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "catalogd/agent/journaled_file.h"
+#include "catalogd/agent/registry/journaled_file.h"
 #include "common/base/file.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"

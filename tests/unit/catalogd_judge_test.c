@@ -10,15 +10,15 @@
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/link_calls.h"
+#include "catalogd/calls/link_calls.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/rpc/quota.h"
-#include "catalogd/store/store_config.h"
-#include "catalogd/store/store_use.h"
+#include "catalogd/server/store/store_config.h"
+#include "catalogd/server/store/store_use.h"
 #include "common/codec/json.h"
 #include "common/schema/walk.h"
 #include "common/types/activity.h"

@@ -4,8 +4,8 @@
  */
 #include <stdio.h>
 
-#include "catalogd/store/store_key_history.h"
-#include "catalogd/store/store_level.h"
+#include "catalogd/server/store/store_key_history.h"
+#include "catalogd/server/store/store_level.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "catalogd/store/store_use.h"
+#include "catalogd/server/store/store_use.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"

@@ -2,8 +2,8 @@
  * Agent.Leaf: the key is made here, the servers sign, and a certificate is kept
  * until half of its life is over.
  */
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/ca/ca.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/server/signer/ca.h"
 #include "common/base/duration.h"
 #include "common/pki/x509.h"
 #include "common/types/connect.h"

@@ -2,8 +2,8 @@
  * The agent's confirmation of a request for maintenance, against a real store.
  * The test replaces the route to the servers.
  */
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/catalogd_maintenance.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/node/maintenance.h"
 #include "common/types/kv_session.h"
 #include "common/types/maintenance.h"
 #include "tests/unit/catalogd_store_unit.h"

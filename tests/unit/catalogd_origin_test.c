@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "catalogd/server/snapshot/import.h"
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/codec/msgpack.h"
 #include "common/base/file.h"
 #include "common/base/util.h"

@@ -2,10 +2,10 @@
  * Overrides: under random requests, a refresh changes no service or check, and a
  * reload restores those of the files.
  */
-#include "catalogd/agent/agent_sidecar.h"
-#include "catalogd/agent/overrides.h"
-#include "catalogd/agent/remove.h"
-#include "catalogd/agent/touch.h"
+#include "catalogd/agent/registry/agent_sidecar.h"
+#include "catalogd/agent/registry/overrides.h"
+#include "catalogd/agent/registry/remove.h"
+#include "catalogd/agent/registry/touch.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 #define TTL	"{\"TTL\":\"1h\"}"

@@ -4,11 +4,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "catalogd/agent/agent_files.h"
-#include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/agent_ports.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/remembered.h"
+#include "catalogd/agent/registry/agent_files.h"
+#include "catalogd/agent/registry/agent_persist.h"
+#include "catalogd/agent/registry/agent_ports.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/remembered.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "tests/unit/catalogd_agent_unit.h"

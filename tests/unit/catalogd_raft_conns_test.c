@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/raft_conns.h"
+#include "catalogd/server/raft/raft_conns.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/raft/raft_core.h"
+#include "catalogd/server/raft/raft_core.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "bsd/string.h"
-#include "catalogd/raft/raft_disk.h"
-#include "catalogd/raft/raft_log.h"
+#include "catalogd/server/raft/raft_disk.h"
+#include "catalogd/server/raft/raft_log.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"

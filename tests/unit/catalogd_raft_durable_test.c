@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "catalogd/raft/raft_disk_int.h"
+#include "catalogd/server/raft/raft_disk_int.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/snapshot/raft_dir.h"

@@ -9,7 +9,7 @@
 
 #include <unistd.h>
 
-#include "catalogd/raft/raft.h"
+#include "catalogd/server/raft/raft.h"
 #include "common/base/log.h"
 #include "tests/unit/common_unit.h"
 #include "common/base/progress.h"

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/raft.h"
-#include "catalogd/raft/raft_log.h"
+#include "catalogd/server/raft/raft.h"
+#include "catalogd/server/raft/raft_log.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/raft/raft_core.h"
-#include "catalogd/raft/raft_salvage.h"
+#include "catalogd/server/raft/raft_core.h"
+#include "catalogd/server/raft/raft_salvage.h"
 #include "common/base/file.h"
 #include "tests/unit/common_unit.h"
 

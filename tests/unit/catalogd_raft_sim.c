@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/raft/raft_core_i.h"
+#include "catalogd/server/raft/raft_core_i.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_raft_sim_i.h"
 

@@ -6,7 +6,7 @@
 #ifndef TESTS_UNIT_CATALOGD_RAFT_SIM_I_H
 #define TESTS_UNIT_CATALOGD_RAFT_SIM_I_H
 
-#include "catalogd/raft/raft_core.h"
+#include "catalogd/server/raft/raft_core.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_raft_sim.h"

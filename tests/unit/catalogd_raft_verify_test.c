@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/raft_disk.h"
-#include "catalogd/raft/raft_log.h"
+#include "catalogd/server/raft/raft_disk.h"
+#include "catalogd/server/raft/raft_log.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"

@@ -1,7 +1,7 @@
 /*
  * The token buckets of limits.rpc_rate and limits.request_limits.
  */
-#include "catalogd/rate_limit.h"
+#include "catalogd/calls/rate_limit.h"
 #include "common/base/rng.h"
 #include "tests/unit/common_unit.h"
 

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "catalogd/raft/raft.h"
+#include "catalogd/server/raft/raft.h"
 #include "catalogd/server/snapshot/import_int.h"
-#include "catalogd/store/store_digest.h"
-#include "catalogd/store/store_level.h"
+#include "catalogd/server/store/store_digest.h"
+#include "catalogd/server/store/store_level.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 

@@ -3,8 +3,8 @@
  */
 #include <stdio.h>
 
-#include "catalogd/agent/agent.h"
-#include "catalogd/agent/reserved_ids.h"
+#include "catalogd/agent/registry/agent.h"
+#include "catalogd/agent/registry/reserved_ids.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(each_deregistration_reserves_for_ten_minutes)

@@ -3,8 +3,8 @@
  */
 #include <sys/socket.h>
 
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/link_calls.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/calls/link_calls.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 /* One end of a link, with what came out of it last. */

@@ -3,11 +3,11 @@
  * and maintenance modes that end by themselves.
  */
 
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/lifecycle.h"
-#include "catalogd/agent/maintenance.h"
-#include "catalogd/agent/probe.h"
-#include "catalogd/agent/remembered.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/lifecycle.h"
+#include "catalogd/agent/registry/maintenance.h"
+#include "catalogd/agent/registry/probe.h"
+#include "catalogd/agent/registry/remembered.h"
 #include "common/base/duration.h"
 #include "common/types/names.h"
 #include "tests/unit/catalogd_agent_unit.h"

@@ -1,7 +1,7 @@
 /*
  * When a client takes the default policy of its servers.
  */
-#include "catalogd/servers_policy.h"
+#include "catalogd/node/servers_policy.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 

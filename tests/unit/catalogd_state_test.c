@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "catalogd/raft/raft_disk_int.h"
-#include "catalogd/raft/raft_i.h"
+#include "catalogd/server/raft/raft_disk_int.h"
+#include "catalogd/server/raft/raft_i.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "common/base/duration.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "catalogd/server/snapshot/consul_raftdb.h"
-#include "catalogd/store/store_token_index.h"
+#include "catalogd/server/store/store_token_index.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"

@@ -2,8 +2,8 @@
  * The replay of Consul's log: doubtful intentions, and the report.
  * interop/import-random compares the other rules with Consul itself.
  */
-#include "catalogd/store/store_config.h"
-#include "catalogd/store/store_import.h"
+#include "catalogd/server/store/store_config.h"
+#include "catalogd/server/store/store_import.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define ENTRY(kind, name) "Kind = \"" kind "\" Name = \"" name "\" "

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"

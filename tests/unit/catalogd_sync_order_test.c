@@ -5,7 +5,7 @@
  */
 #include <strings.h>
 
-#include "catalogd/agent/maintenance.h"
+#include "catalogd/agent/registry/maintenance.h"
 #include "catalogd/agent/sync/sync.h"
 #include "common/types/errors.h"
 #include "tests/unit/catalogd_agent_unit.h"

@@ -3,9 +3,9 @@
  */
 #include <sys/resource.h>
 
-#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/registry/agent_register.h"
 #include "catalogd/agent/api/api.h"
-#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/registry/lifecycle.h"
 #include "catalogd/agent/sync/sync.h"
 #include "common/base/duration.h"
 #include "common/codec/msgpack.h"

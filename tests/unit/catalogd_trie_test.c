@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/store/trie.h"
+#include "catalogd/server/store/trie.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"

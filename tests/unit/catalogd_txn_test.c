@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "catalogd/store/store_level.h"
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store_level.h"
+#include "catalogd/server/store/store_term.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 struct txn {

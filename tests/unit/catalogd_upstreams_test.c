@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/list_table.h"
-#include "catalogd/sidecar/selection.h"
-#include "catalogd/sidecar/upstreams.h"
+#include "catalogd/agent/mirror/list_table.h"
+#include "catalogd/agent/sidecar/selection.h"
+#include "catalogd/agent/sidecar/upstreams.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/proxy/balance.h"

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "catalogd/server/rpc/services_down.h"
-#include "catalogd/store/store_config_i.h"
+#include "catalogd/server/store/store_config_i.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 

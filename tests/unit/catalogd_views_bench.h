@@ -5,7 +5,7 @@
 #ifndef TESTS_CATALOGD_VIEWS_BENCH_H
 #define TESTS_CATALOGD_VIEWS_BENCH_H
 
-#include "catalogd/views/views.h"
+#include "catalogd/agent/views/views.h"
 #include "tests/unit/common_unit.h"
 
 #define VIEWS 8

@@ -4,8 +4,8 @@
  */
 #include <stdio.h>
 
-#include "catalogd/store/store_level.h"
-#include "catalogd/store/store_virtual.h"
+#include "catalogd/server/store/store_level.h"
+#include "catalogd/server/store/store_virtual.h"
 #include "common/base/rng.h"
 #include "common/types/virtual.h"
 #include "tests/unit/catalogd_store_unit.h"

@@ -7,7 +7,7 @@
 #include <netinet/in.h>
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 #include "common/acl/acl.h"
 #include "common/privsep/call.h"
 #include "common/types/acl.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/registry/agent_judge.h"
 #include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
 

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/registry/agent_owner.h"
 #include "catalogd/agent/api/defaults_query.h"
-#include "catalogd/agent/defaults.h"
+#include "catalogd/agent/registry/defaults.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
 #include "common/proxy/gateway.h"

@@ -11,7 +11,7 @@
 #include "catalogd/agent/api/shared_call.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/write_order.h"
-#include "catalogd/ports/ports.h"
+#include "catalogd/agent/ports/ports.h"
 #include "common/types/connect.h"
 #include "common/types/errors.h"
 

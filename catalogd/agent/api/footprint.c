@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/agent_sidecar.h"
+#include "catalogd/agent/registry/agent_owner.h"
+#include "catalogd/agent/registry/agent_sidecar.h"
 #include "catalogd/agent/api/footprint.h"
-#include "catalogd/agent/namesake.h"
+#include "catalogd/agent/registry/namesake.h"
 #include "common/model/check_id.h"
 #include "common/model/definition.h"
 #include "common/model/sidecar_def.h"

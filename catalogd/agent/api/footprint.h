@@ -8,7 +8,7 @@
 #ifndef CATALOGD_AGENT_API_FOOTPRINT_H
 #define CATALOGD_AGENT_API_FOOTPRINT_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 
 /* A zeroed footprint is empty. */
 struct footprint {

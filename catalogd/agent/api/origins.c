@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/registry/agent_judge.h"
 #include "catalogd/agent/api/origins.h"
 #include "catalogd/agent/api/request.h"
 

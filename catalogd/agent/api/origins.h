@@ -4,7 +4,7 @@
 #ifndef CATALOGD_AGENT_API_ORIGINS_H
 #define CATALOGD_AGENT_API_ORIGINS_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 
 /* Returns the path, which is valid until the next reload, or NULL. */
 const char *origins_file(const struct agent *, const struct node_service *);

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/agent/agent_register.h"
-#include "catalogd/agent/agent_sidecar.h"
+#include "catalogd/agent/registry/agent_register.h"
+#include "catalogd/agent/registry/agent_sidecar.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "common/base/addr.h"
 #include "common/model/shared.h"

@@ -8,7 +8,7 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/registry/agent_judge.h"
 #include "catalogd/agent/api/shared_copies.h"
 #include "catalogd/agent/api/shared_route.h"
 #include "common/model/shared.h"

@@ -5,7 +5,7 @@
 
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/api/stray_heartbeats.h"
-#include "catalogd/agent/second_id.h"
+#include "catalogd/agent/registry/second_id.h"
 #include "common/privsep/condition.h"
 
 /* An application may send one or two after it has deregistered. */

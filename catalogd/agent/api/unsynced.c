@@ -3,7 +3,7 @@
  * what they said instead.  sync_push.c keeps that with each item.
  */
 
-#include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/registry/agent_judge.h"
 #include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
 

@@ -7,7 +7,7 @@
 #ifndef CATALOGD_AGENT_API_USER_EVENT_H
 #define CATALOGD_AGENT_API_USER_EVENT_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 
 #define USER_EVENT_PREFIX	"consul:event:"
 #define USER_EVENT_VERSION	1

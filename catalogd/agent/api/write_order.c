@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/registry/agent_owner.h"
 #include "catalogd/agent/api/write_order.h"
 
 #define TICK_MS	10	/* The kernel's times are no more exact than this. */

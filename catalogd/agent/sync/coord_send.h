@@ -9,7 +9,7 @@
 #ifndef CATALOGD_AGENT_SYNC_COORD_SEND_H
 #define CATALOGD_AGENT_SYNC_COORD_SEND_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 
 struct coord_send;
 

@@ -5,7 +5,7 @@
 #ifndef CATALOGD_AGENT_SYNC_REFUSAL_H
 #define CATALOGD_AGENT_SYNC_REFUSAL_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 #include "common/acl/acl.h"
 
 struct refusal {

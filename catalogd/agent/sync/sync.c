@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/lost.h"
+#include "catalogd/agent/registry/lost.h"
 #include "catalogd/agent/sync/refusal.h"
 #include "catalogd/agent/sync/sync_int.h"
 #include "common/base/duration.h"

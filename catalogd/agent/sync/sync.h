@@ -12,7 +12,7 @@
 #ifndef CATALOGD_AGENT_SYNC_SYNC_H
 #define CATALOGD_AGENT_SYNC_SYNC_H
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/registry/agent.h"
 
 #define SYNC_SLOTS	32	/* the most calls that are under way */
 

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/admission.h"
-#include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/namesake.h"
-#include "catalogd/agent/remove.h"
+#include "catalogd/agent/registry/admission.h"
+#include "catalogd/agent/registry/agent_owner.h"
+#include "catalogd/agent/registry/namesake.h"
+#include "catalogd/agent/registry/remove.h"
 #include "catalogd/agent/sync/sync_int.h"
-#include "catalogd/agent/touch.h"
+#include "catalogd/agent/registry/touch.h"
 #include "common/model/proxy.h"
 #include "common/types/maintenance.h"
 #include "common/types/names.h"

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/agent/second_id.h"
+#include "catalogd/agent/registry/second_id.h"
 #include "catalogd/agent/sync/sync_int.h"
 #include "common/types/maintenance.h"
 #include "common/types/names.h"

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/admission.h"
-#include "catalogd/agent/namesake.h"
-#include "catalogd/agent/remove.h"
+#include "catalogd/agent/registry/admission.h"
+#include "catalogd/agent/registry/namesake.h"
+#include "catalogd/agent/registry/remove.h"
 #include "catalogd/agent/sync/refusal.h"
 #include "catalogd/agent/sync/sync_int.h"
 #include "common/response/consul_version.h"

@@ -13,7 +13,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/blake2b.h"
+#include "catalogd/server/store/blake2b.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"

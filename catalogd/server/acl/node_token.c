@@ -10,7 +10,7 @@
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
-#include "catalogd/store/store_token_index.h"
+#include "catalogd/server/store/store_token_index.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
 

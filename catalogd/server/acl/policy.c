@@ -12,7 +12,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_acl_hash.h"
+#include "catalogd/server/store/store_acl_hash.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"

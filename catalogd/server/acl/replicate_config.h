@@ -5,7 +5,7 @@
 #ifndef CATALOGD_SERVER_ACL_REPLICATE_CONFIG_H
 #define CATALOGD_SERVER_ACL_REPLICATE_CONFIG_H
 
-#include "catalogd/store/store_config.h"
+#include "catalogd/server/store/store_config.h"
 
 /* Log entries, in the order in which they are to be written. */
 struct follow_changes {

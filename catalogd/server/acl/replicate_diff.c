@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/store/store_acl_hash.h"
+#include "catalogd/server/store/store_acl_hash.h"
 #include "common/base/util.h"
 
 SCHEMA_DEFINE(follow_ask, FOLLOW_ASK)

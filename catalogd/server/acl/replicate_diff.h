@@ -5,7 +5,7 @@
 #ifndef CATALOGD_SERVER_ACL_REPLICATE_DIFF_H
 #define CATALOGD_SERVER_ACL_REPLICATE_DIFF_H
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/types/acl.h"
 
 enum followed { FOLLOW_POLICIES, FOLLOW_ROLES, FOLLOW_TOKENS, FOLLOWED };

@@ -6,7 +6,7 @@
 
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/subject.h"
-#include "catalogd/store/store_token_index.h"
+#include "catalogd/server/store/store_token_index.h"
 #include "common/base/digest.h"
 #include "common/model/owner.h"
 

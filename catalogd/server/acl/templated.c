@@ -8,7 +8,7 @@
 
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/templated.h"
-#include "catalogd/store/store_acl_hash.h"
+#include "catalogd/server/store/store_acl_hash.h"
 #include "common/base/digest.h"
 
 /* Per token or role.  It bounds the search for duplicates. */

@@ -10,10 +10,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/ca/ca.h"
+#include "catalogd/server/signer/ca.h"
 #include "catalogd/server/ca/agent_names.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store_term.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"

@@ -1,7 +1,7 @@
 /*
  * The CA of a secure cluster (discod -secure) is the one in the catalog.  Each
  * server has it in files, too, to begin with when nobody else is there yet; they
- * follow the catalog (catalogd_roots.c).
+ * follow the catalog (node/roots.c).
  *
  *	none in the catalog	the leader puts that of its files there
  *	another one		from a backup, or from before there was but one.

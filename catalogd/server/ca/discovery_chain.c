@@ -13,7 +13,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
-#include "catalogd/store/store_splits.h"
+#include "catalogd/server/store/store_splits.h"
 #include "common/base/duration.h"
 #include "common/codec/go_hash.h"
 #include "common/entries/config_validate.h"

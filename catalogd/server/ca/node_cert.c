@@ -8,7 +8,7 @@
 #include <strings.h>
 #include <sys/random.h>
 
-#include "catalogd/ca/ca.h"
+#include "catalogd/server/signer/ca.h"
 #include "catalogd/server/ca/node_cert.h"
 #include "common/net/ev.h"
 #include "common/pki/identity.h"

@@ -9,8 +9,8 @@
 #ifndef CATALOGD_SERVER_CA_PROVIDER_H
 #define CATALOGD_SERVER_CA_PROVIDER_H
 
-#include "catalogd/ca/ca.h"
-#include "catalogd/ca/ca_options.h"
+#include "catalogd/server/signer/ca.h"
+#include "catalogd/server/signer/ca_options.h"
 #include "catalogd/server/ca/task.h"
 
 /* The provider to which a function applies. */

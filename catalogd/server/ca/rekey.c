@@ -9,7 +9,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_security.h"
+#include "catalogd/server/store/store_security.h"
 #include "common/base/util.h"
 #include "common/pki/secure_phase.h"
 #include "common/types/names.h"

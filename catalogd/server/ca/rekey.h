@@ -3,7 +3,7 @@
  * reached the security phase "closed".  Before that, anyone could read both.
  *
  * The entry that closes the cluster also writes a row of the security table, so
- * that any later leader finishes the work.  catalogd/catalogd_phase.c makes the
+ * that any later leader finishes the work.  catalogd/node/phase.c makes the
  * calls.  A row counts only for the order that it was written with.
  */
 #ifndef CATALOGD_SERVER_CA_REKEY_H

@@ -3,7 +3,7 @@
  *
  * The leader authorizes a change and commits it.  Every server then moves to
  * the phase of its own log, and the clients learn it from the servers
- * (catalogd/catalogd_phase.c).
+ * (catalogd/node/phase.c).
  *
  * A cluster that was created with -secure, or by version 0.4, has its phase
  * only in its servers' files at first.  The leader copies it to the log.
@@ -20,7 +20,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/roster.h"
-#include "catalogd/store/store_security.h"
+#include "catalogd/server/store/store_security.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"

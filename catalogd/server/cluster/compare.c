@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/cluster/autopilot_int.h"
 #include "catalogd/server/cluster/compare_rounds.h"

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "catalogd/store/store_digest.h"
+#include "catalogd/server/store/store_digest.h"
 
 /* A healthy server of the leader's version.  The pointers are borrowed. */
 struct rounds_server {

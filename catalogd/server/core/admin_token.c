@@ -7,7 +7,7 @@
 #include "catalogd/server/core/admin_token.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_token_index.h"
+#include "catalogd/server/store/store_token_index.h"
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
 #include "common/types/acl.h"

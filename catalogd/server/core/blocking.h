@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "catalogd/store/store.h"
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store.h"
+#include "catalogd/server/store/store_term.h"
 
 struct change;
 struct server;

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "catalogd/store/store_use.h"
+#include "catalogd/server/store/store_use.h"
 #include "common/types/limits.h"
 
 /*

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 
 struct health_check;
 struct node;

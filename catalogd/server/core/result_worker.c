@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/result_worker.h"
 #include "common/base/file.h"

@@ -12,7 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/query_resolve.h"
-#include "catalogd/store/store_bound.h"
+#include "catalogd/server/store/store_bound.h"
 #include "common/codec/msgpack.h"
 #include "common/model/definition.h"
 #include "common/model/query_template.h"

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/ca/ca.h"
+#include "catalogd/server/signer/ca.h"
 #include "catalogd/server/acl/auth_method.h"
 #include "catalogd/server/acl/subject.h"
 #include "catalogd/server/acl/validate.h"

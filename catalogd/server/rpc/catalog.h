@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store_term.h"
 #include "common/response/instance_match.h"
 
 struct depends;

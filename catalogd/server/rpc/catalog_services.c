@@ -14,7 +14,7 @@
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/catalog.h"
-#include "catalogd/store/store_spelling.h"
+#include "catalogd/server/store/store_spelling.h"
 #include "common/base/siphash.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"

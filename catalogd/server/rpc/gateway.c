@@ -12,7 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/server/rpc/gateway.h"
-#include "catalogd/store/store_splits.h"
+#include "catalogd/server/store/store_splits.h"
 #include "common/entries/ingress.h"
 #include "common/query/scope.h"
 

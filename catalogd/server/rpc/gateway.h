@@ -5,7 +5,7 @@
 #ifndef CATALOGD_SERVER_RPC_GATEWAY_H
 #define CATALOGD_SERVER_RPC_GATEWAY_H
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/types/config_entry.h"
 
 struct depends;

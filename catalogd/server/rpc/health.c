@@ -14,7 +14,7 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/gateway.h"
 #include "catalogd/server/rpc/sort_rtt.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/server/store/store_config.h"
 #include "common/response/summary.h"
 #include "common/response/summary_page.h"
 #include "common/types/names.h"

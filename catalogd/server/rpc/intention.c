@@ -10,7 +10,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/config_entry.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/server/store/store_config.h"
 #include "common/codec/msgpack.h"
 #include "common/entries/config_validate.h"
 #include "common/entries/intention.h"

@@ -11,7 +11,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/lease_check.h"
-#include "catalogd/store/store_lease.h"
+#include "catalogd/server/store/store_lease.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/model/lease.h"

@@ -5,8 +5,8 @@
 #include <strings.h>
 
 #include "catalogd/server/rpc/services_down.h"
-#include "catalogd/store/store_spelling.h"
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store_spelling.h"
+#include "catalogd/server/store/store_term.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 

@@ -4,7 +4,7 @@
 #ifndef CATALOGD_SERVER_RPC_SERVICES_DOWN_H
 #define CATALOGD_SERVER_RPC_SERVICES_DOWN_H
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 
 #define SERVICES_DOWN_NAMED	100
 

@@ -12,7 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/shared_checks.h"
-#include "catalogd/store/store_shared.h"
+#include "catalogd/server/store/store_shared.h"
 #include "common/model/check_id.h"
 #include "common/model/definition.h"
 #include "common/privsep/condition.h"

@@ -7,7 +7,7 @@
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/store/store_shared.h"
+#include "catalogd/server/store/store_shared.h"
 
 struct listing {
 	const struct store		*store;

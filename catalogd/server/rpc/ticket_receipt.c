@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "catalogd/server/rpc/ticket_receipt.h"
-#include "catalogd/store/store_security.h"
+#include "catalogd/server/store/store_security.h"
 #include "common/base/util.h"
 #include "common/types/ticket.h"
 

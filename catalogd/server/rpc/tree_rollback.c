@@ -16,7 +16,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/key_history.h"
-#include "catalogd/store/store_key_history.h"
+#include "catalogd/server/store/store_key_history.h"
 #include "common/acl/acl.h"
 #include "common/base/crc64.h"
 #include "common/base/util.h"

@@ -11,9 +11,9 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/services_down.h"
 #include "catalogd/server/rpc/usage.h"
-#include "catalogd/store/store_config.h"
-#include "catalogd/store/store_term.h"
-#include "catalogd/store/store_virtual.h"
+#include "catalogd/server/store/store_config.h"
+#include "catalogd/server/store/store_term.h"
+#include "catalogd/server/store/store_virtual.h"
 #include "common/response/consul_version.h"
 #include "common/types/names.h"
 

@@ -10,7 +10,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/snapshot/carry_shared.h"
-#include "catalogd/store/store_shared.h"
+#include "catalogd/server/store/store_shared.h"
 #include "common/base/util.h"
 
 #define PER_TURN	128	/* instances; Raft's heartbeats must not wait long */

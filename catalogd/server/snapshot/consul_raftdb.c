@@ -12,7 +12,7 @@
 
 #include "catalogd/server/snapshot/boltdb.h"
 #include "catalogd/server/snapshot/consul_chunks.h"
-#include "catalogd/store/store_import.h"
+#include "catalogd/server/store/store_import.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"

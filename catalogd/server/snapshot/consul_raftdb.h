@@ -19,9 +19,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "catalogd/raft/raft_log.h"
+#include "catalogd/server/raft/raft_log.h"
 #include "catalogd/server/snapshot/consul_wal.h"
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/takeover/vote.h"
 
 /* The files of a log in memory, or else the entries of a follower's copy. */

@@ -20,10 +20,10 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "catalogd/follower/copy_disk.h"
+#include "catalogd/server/follower/copy_disk.h"
 #include "catalogd/server/ca/ca_trial.h"
 #include "catalogd/server/snapshot/import_int.h"
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "common/schema/walk.h"
 #include "common/snapshot/archive.h"
 #include "common/base/log.h"

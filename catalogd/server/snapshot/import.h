@@ -14,8 +14,8 @@
 
 #include <stdbool.h>
 
-#include "catalogd/follower/copy.h"
-#include "catalogd/raft/raft.h"
+#include "catalogd/server/follower/copy.h"
+#include "catalogd/server/raft/raft.h"
 #include "common/takeover/vote.h"
 
 struct origin;

@@ -4,9 +4,9 @@
 #ifndef CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
 #define CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
 
-#include "catalogd/follower/copy.h"
+#include "catalogd/server/follower/copy.h"
 #include "catalogd/server/snapshot/consul_raftdb.h"
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 
 #define ORIGIN_SNAPSHOTS 4	/* Consul keeps two */
 

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/follower/wire.h"
+#include "catalogd/server/follower/wire.h"
 #include "catalogd/server/snapshot/verify.h"
 #include "common/snapshot/archive.h"
 #include "common/base/crc64.h"

@@ -21,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/snapshot/periodic.h"
 #include "catalogd/server/snapshot/save.h"

@@ -29,7 +29,7 @@
 #include <unistd.h>
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/state.h"

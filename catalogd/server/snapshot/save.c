@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/raft/fork_worker.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/snapshot/import_int.h"
 #include "catalogd/server/snapshot/save.h"

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 
 struct state_check;
 

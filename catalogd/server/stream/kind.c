@@ -9,7 +9,7 @@
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/stream/kind.h"
-#include "catalogd/store/store_term.h"
+#include "catalogd/server/store/store_term.h"
 #include "common/base/util.h"
 #include "common/model/external.h"
 #include "common/types/names.h"

@@ -5,7 +5,7 @@
 #ifndef CATALOGD_SERVER_STREAM_KIND_H
 #define CATALOGD_SERVER_STREAM_KIND_H
 
-#include "catalogd/store/store.h"
+#include "catalogd/server/store/store.h"
 #include "common/acl/acl.h"
 #include "common/subscribe/subscribe.h"
 
