@@ -21,7 +21,7 @@ part_gate() {
 
 part_sanitize() {
 	step clang make -j"$CPUS" VARIANT=asan all tests-built || return
-	step sanitizers tests/run build/asan unit net/walkthrough net/odd-requests
+	step sanitizers tests/run build/asan unit net/agent/walkthrough net/http/odd-requests
 	step fuzz mk/fuzz 60
 }
 
@@ -61,7 +61,7 @@ part_long-analysis() {
 	step simulators make -j"$CPUS" "${FLAGS[@]}" tests-built || return
 	step lint-everything env SINCE= mk/lint
 	step sim-sanitized make -j"$CPUS" VARIANT=asan all check-sim
-	variant odd-requests BUILD=build/asan ROUNDS=10 tests/net/odd-requests
+	variant odd-requests BUILD=build/asan ROUNDS=10 tests/net/http/odd-requests
 	variant fuzz-long mk/fuzz 1800
 	for i in {1..20}; do
 		step "sim-$i" "$BUILD/tests/sim/sim" -s "$(date +%s)$i" -n 80 mixed
@@ -88,10 +88,10 @@ part_long-packages() {
 part_long-faults() {
 	check_part long-faults
 	step switched env HOSTS=switched tests/run "$BUILD" 'net/accidents-.*'
-	variant model ROUNDS=60 tests/net/model
-	variant dns-spread tests/net/dns-spread
-	variant bystander tests/net/bystander
-	variant bystander-strict STRICT=true tests/net/bystander
+	variant model ROUNDS=60 tests/net/store/model
+	variant dns-spread tests/net/dns/dns-spread
+	variant bystander tests/net/acl/bystander
+	variant bystander-strict STRICT=true tests/net/acl/bystander
 	variant servers tests/fault/servers 600
 	variant servers-killed FAULTS="all kill" tests/fault/servers 180
 	variant locks ROUNDS=20 tests/fault/lock-contenders

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What tests/net/accidents-* share.  Source it after tests/lib.sh.
+# What tests/net/cli/accidents-* share.  Source it after tests/lib.sh.
 #
 # With HOSTS=switched, the accidents happen on the hosts of tests/switched.sh, and
 # all advice of doctor must name only commands, units and files that exist there.

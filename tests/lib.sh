@@ -46,7 +46,7 @@ mkdir -m 755 "$T/.toolchain"
 type -P cc gcc node npm | xargs -r -d '\n' ln -st "$T/.toolchain"
 PATH=$PWD/tests/bin:$T/.toolchain:/usr/sbin:/usr/bin:/sbin:/bin:$PEERS/unpacked/usr/sbin:$PEERS/unpacked/usr/bin:$PEERS/unpacked/sbin:$PATH
 # No test may contact a real cloud, so every endpoint of discocloud is on loopback.
-# net/cloud-providers compares this list with discocloud/endpoint.def, and
+# net/cloud/cloud-providers compares this list with discocloud/endpoint.def, and
 # unit/discocloud_endpoint checks that these variables override the clouds' own settings.
 for endpoint in AWS_CONTAINER AWS_EC2 AWS_METADATA AWS_STS AZURE_API AZURE_LOGIN AZURE_METADATA \
     DIGITALOCEAN GCE_API GCE_METADATA GCE_TOKEN K8S LINODE; do

@@ -330,7 +330,7 @@ hide_query(struct conn *c, const char *uri)
  * The library parses the first Cookie field in a copy, which would halve the
  * limit for cookies.  We use none, so an empty field goes first.  Version 1.0.1
  * reuses the buffer behind the last field's value, so this value must be the
- * NUL that ends the request line.  tests/net/long-requests covers this.
+ * NUL that ends the request line.  tests/net/http/long-requests covers this.
  */
 static void
 hide_cookies(struct MHD_Connection *conn, const char *version)

@@ -16,7 +16,7 @@ import tarfile
 
 from driver import ERRORS, HANGS_S, Connection, Failure, Node, Refused, awaited, shell
 
-sys.path.append("tests/net")
+sys.path.append("tests")
 from model_wire import unpack  # noqa: E402
 
 TMP = pathlib.Path(os.environ["T"])

@@ -318,7 +318,7 @@ def a_proxy(rng):
     def paths():
         drawn = [{"path": rng.choice(("/a", "/b", "")), "listener_port": rng.choice((21500, 21501, 0)),
                   "local_path_port": 80, "protocol": rng.choice(("http", "http2", "x"))} for _ in range(rng.randrange(3))]
-        # Consul 1.8.7 refuses a repeated path.  disco accepts it, which net/consul-version checks.
+        # Consul 1.8.7 refuses a repeated path.  disco accepts it, which net/http/consul-version checks.
         return {"paths": list({p["path"]: p for p in drawn}.values())}
     return maybe(rng, 6, destination_service_name=("web", "web", "web", ""), destination_service_id=("web1",),
                  local_service_address=("127.0.0.1",), local_service_port=(80, 0), upstreams=(upstreams,), expose=(paths,),
