@@ -6,8 +6,8 @@
 
 #include "catalogd/node/leader.h"
 #include "catalogd/agent/external/externals.h"
-#include "catalogd/agent/external/shared_tasks.h"
 #include "catalogd/node/handlers.h"
+#include "catalogd/node/shared_tasks.h"
 
 static void
 get_facts(struct externals_facts *facts, void *arg)
@@ -107,13 +107,27 @@ start_report(const struct txn_request *txn, uint64_t timeout_ms, call_fn *fn,
 	return call;
 }
 
-static const struct store *
-get_store(bool *current, void *arg)
+static bool
+is_store_current(void *arg)
 {
 	const struct catalogd *c = arg;
 
-	*current = server_is_current(c->server);
-	return server_store(c->server);
+	return server_is_current(c->server);
+}
+
+static void
+update_tasks(struct tasks *tasks, const struct strs *servers, const char *id,
+    void *arg)
+{
+	const struct catalogd	*c = arg;
+	struct shared_tasks	 s = {
+		tasks, server_store(c->server), servers, c->conf.node_name
+	};
+
+	if (id != NULL)
+		shared_tasks_update(&s, id);
+	else
+		shared_tasks_update_all(&s);
 }
 
 void
@@ -155,7 +169,9 @@ catalogd_configure_externals(struct catalogd *c)
 	static const struct externals_ops shared = {
 		.facts = get_shared_facts, .other_agents = add_other_servers,
 		.link = get_link, .write = start_report, .cancel = cancel_write,
-		.doubt_leader = doubt_leader, .store = get_store
+		.doubt_leader = doubt_leader,
+		.store_is_current = is_store_current,
+		.update_tasks = update_tasks
 	};
 
 	configure(c, &c->externals, c->cat.external_checks, &external);

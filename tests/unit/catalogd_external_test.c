@@ -3,10 +3,10 @@
  */
 #include <stdio.h>
 
-#include "catalogd/agent/external/demand.h"
 #include "catalogd/agent/external/rendezvous.h"
 #include "catalogd/agent/external/row.h"
 #include "catalogd/agent/external/share.h"
+#include "catalogd/node/external_demand.h"
 #include "common/model/check_kind.h"
 #include "tests/unit/catalogd_store_unit.h"
 

@@ -1,8 +1,8 @@
 /*
  * Whether the catalog has external checks that depend on disco's agents.  Pure.
  */
-#ifndef CATALOGD_EXTERNAL_DEMAND_H
-#define CATALOGD_EXTERNAL_DEMAND_H
+#ifndef CATALOGD_NODE_EXTERNAL_DEMAND_H
+#define CATALOGD_NODE_EXTERNAL_DEMAND_H
 
 #include "catalogd/server/store/store.h"
 

@@ -7,8 +7,8 @@
  * it is critical, the others run it too.  The first that succeeds writes its
  * result, and so takes the check over.  Hashing assigns any other check.
  */
-#ifndef CATALOGD_EXTERNAL_SHARED_TASKS_H
-#define CATALOGD_EXTERNAL_SHARED_TASKS_H
+#ifndef CATALOGD_NODE_SHARED_TASKS_H
+#define CATALOGD_NODE_SHARED_TASKS_H
 
 #include "catalogd/agent/external/tasks.h"
 #include "catalogd/server/store/store_shared.h"

@@ -1,8 +1,8 @@
 /*
- * The search for external checks that need an agent; see demand.h.
+ * The search for external checks that need an agent; see external_demand.h.
  */
-#include "catalogd/agent/external/demand.h"
 #include "catalogd/agent/external/row.h"
+#include "catalogd/node/external_demand.h"
 #include "catalogd/server/store/store_term.h"
 #include "common/base/util.h"
 

@@ -10,7 +10,7 @@
 
 #include "catalogd/agent/external/rendezvous.h"
 #include "catalogd/agent/external/row.h"
-#include "catalogd/agent/external/shared_tasks.h"
+#include "catalogd/node/shared_tasks.h"
 #include "common/base/util.h"
 #include "common/types/lease.h"
 #include "common/types/names.h"
