@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "catalogd/server/follower/voter.h"
-#include "catalogd/node/handlers.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/takeover/canvass.h"
 #include "catalogd/takeover/overflow.h"
@@ -27,7 +26,7 @@
 #define UNFIT_CONTACT	"24h"
 
 struct takeover {
-	struct catalogd		*catalogd;
+	struct takeover_env	 env;
 	struct canvass		*canvass;
 	struct overflow		*overflow;
 	/* Both are NULL for a vote that has no log, or the log of version 0.7. */
@@ -124,11 +123,11 @@ request_step(struct takeover *t, enum takeover_action action,
 {
 	struct wbuf	w;
 
-	t->repeat_ms = ev_now(t->catalogd->ev) + REPEAT_MS;
+	t->repeat_ms = ev_now(t->env.ev) + REPEAT_MS;
 	wb_init(&w, 0);
 	wb_u8(&w, (uint8_t)action);
 	wb_str(&w, str_or(successor, ""));
-	ipc_send(child_parent(t->catalogd->child), IMSG_TAKEOVER, 0, w.p, w.len,
+	ipc_send(child_parent(t->env.child), IMSG_TAKEOVER, 0, w.p, w.len,
 	    -1);
 	wb_free(&w);
 }
@@ -139,7 +138,7 @@ static void
 note_wait(struct takeover *t, const struct takeover_decision *d)
 {
 	char	*text = takeover_describe_wait(d,
-		    str_or(t->catalogd->conf.data_dir, ""));
+		    str_or(t->env.conf->data_dir, ""));
 
 	if (text == NULL && d->consul_gone && is_blocked(t))
 		text = takeover_describe_loss(trial_result(t->trial),
@@ -172,7 +171,7 @@ retire(struct takeover *t, const struct survey *s)
 static void
 act(struct takeover *t, const struct takeover_decision *d)
 {
-	if (ev_now(t->catalogd->ev) < t->repeat_ms)
+	if (ev_now(t->env.ev) < t->repeat_ms)
 		return;
 	if (d->action == TAKEOVER_JOIN)
 		log_info("standby: the disco server at %s reports a leader",
@@ -199,7 +198,7 @@ follow(struct takeover *t, const struct survey *s)
 {
 	const struct follower_core	*core = voter_state(t->voter);
 	struct takeover_decision	 d = decide(t, s);
-	uint64_t			 now = ev_now(t->catalogd->ev);
+	uint64_t			 now = ev_now(t->env.ev);
 	bool				 quiet, tried, first;
 
 	quiet = !follower_hears_leader(core, now, FOLLOWER_QUIET_MS);
@@ -249,13 +248,13 @@ review_release(struct takeover *t, const struct survey *s)
 			    s->position, s->npositions);
 	char		*fence;
 
-	if (why != NULL && ev_now(t->catalogd->ev) < t->release_ms)
+	if (why != NULL && ev_now(t->env.ev) < t->release_ms)
 		return;
 	t->release_ms = 0;
 	request_step(t, why == NULL ? TAKEOVER_RELEASE : TAKEOVER_WAIT, NULL);
 	if (why == NULL)
 		return;
-	fence = fence_path(str_or(t->catalogd->conf.data_dir, ""));
+	fence = fence_path(str_or(t->env.conf->data_dir, ""));
 	log_warnx("follower: keeping %s, because %s; Consul cannot start on "
 	    "this data directory", fence, why);
 	free(fence);
@@ -278,7 +277,7 @@ review(void *arg)
 			review_release(t, &s);
 		return;
 	}
-	if (t->catalogd->leaving)
+	if (*t->env.leaving)
 		return;
 	d = t->voter == NULL || vote->fenced ? decide(t, &s) : prepare(t, &s);
 	if (d.action == TAKEOVER_WAIT)
@@ -304,7 +303,7 @@ takeover_on_vote(struct takeover *t, const struct imsg *m)
 	else if (t->voter != NULL && vote->follower)
 		voter_begin(t->voter);
 	if (t->voter != NULL && state.stopping)
-		t->release_ms = ev_now(t->catalogd->ev) + TAKEOVER_RELEASE_MS;
+		t->release_ms = ev_now(t->env.ev) + TAKEOVER_RELEASE_MS;
 	canvass_set_urgent(t->canvass, true);
 	canvass_refresh(t->canvass);
 	review(t);
@@ -344,7 +343,7 @@ on_dial(uint32_t id, const char *address, void *arg)
 {
 	struct takeover	*t = arg;
 
-	catalogd_dial(id, address, t->catalogd);
+	t->env.dial(id, address, t->env.arg);
 }
 
 static void
@@ -364,64 +363,68 @@ on_identify(const char *address, void *arg)
 }
 
 static uint64_t
-heartbeat_timeout(const struct catalogd *c)
+heartbeat_timeout(const struct conf_catalog *conf)
 {
-	return HEARTBEAT_MS * (c->cat.raft_multiplier > 0 ?
-	    c->cat.raft_multiplier : 1);
+	return HEARTBEAT_MS * (conf->raft_multiplier > 0 ?
+	    conf->raft_multiplier : 1);
 }
 
 static struct voter *
-open_follower(struct takeover *t, char *err, size_t errlen)
+open_follower(struct takeover *t, struct origin **origin, char *err,
+    size_t errlen)
 {
-	struct catalogd		*c = t->catalogd;
+	const struct conf_agent	*conf = t->env.conf;
 	struct consul_copy	 copy = { 0 };
 	struct voter		*f = NULL;
 	char			 address[ADDR_TEXT_MAX], *dir, *shown;
 	struct voter_env	 env = {
-		.ev = c->ev, .id = c->conf.node_id, .address = address,
-		.timeout_ms = heartbeat_timeout(c), .dial = on_dial,
-		.poll = on_poll, .identify = on_identify, .arg = t
+		.ev = t->env.ev, .id = conf->node_id, .address = address,
+		.timeout_ms = heartbeat_timeout(t->env.catalog),
+		.dial = on_dial, .poll = on_poll, .identify = on_identify,
+		.arg = t
 	};
 
-	rpc_addr_text(str_or(c->conf.advertise_addr, ""),
-	    (unsigned)c->conf.port_rpc, address, sizeof(address));
-	xasprintf(&dir, "%s/" FOLLOWER_DIR, child_dir(c->child));
-	xasprintf(&shown, "%s/" FOLLOWER_PATH, c->conf.data_dir);
+	rpc_addr_text(str_or(conf->advertise_addr, ""),
+	    (unsigned)conf->port_rpc, address, sizeof(address));
+	xasprintf(&dir, "%s/" FOLLOWER_DIR, child_dir(t->env.child));
+	xasprintf(&shown, "%s/" FOLLOWER_PATH, conf->data_dir);
 	env.dir = dir;
 	env.shown = shown;
-	if (c->origin == NULL ||
-	    origin_copy(c->origin, &copy, err, errlen) == 0)
+	if (*origin == NULL ||
+	    origin_copy(*origin, &copy, err, errlen) == 0)
 		f = voter_open(&env, &copy, err, errlen);
 	copy_clear(&copy);
-	origin_free(c->origin);
-	c->origin = NULL;
-	child_give_back(c->child);
+	origin_free(*origin);
+	*origin = NULL;
+	child_give_back(t->env.child);
 	free(dir);
 	free(shown);
 	return f;
 }
 
 struct takeover *
-takeover_new(struct catalogd *c, char *err, size_t errlen)
+takeover_new(const struct takeover_env *env, struct origin **origin, char *err,
+    size_t errlen)
 {
 	struct takeover		*t = xcalloc(1, sizeof(*t));
-	struct canvass_env	 env = {
-		.ev = c->ev, .route = c->route, .conf = &c->conf,
-		.timeout_ms = heartbeat_timeout(c), .polled = review, .arg = t
+	struct canvass_env	 canvass = {
+		.ev = env->ev, .route = env->route, .conf = env->conf,
+		.timeout_ms = heartbeat_timeout(env->catalog), .polled = review,
+		.arg = t
 	};
 
-	t->catalogd = c;
-	if (c->conf.follower) {
-		if ((t->voter = open_follower(t, err, errlen)) == NULL) {
+	t->env = *env;
+	if (env->conf->follower) {
+		if ((t->voter = open_follower(t, origin, err, errlen)) == NULL) {
 			free(t);
 			return NULL;
 		}
-		t->trial = trial_new(c->ev, &c->cat, on_trial_ended, t);
+		t->trial = trial_new(env->ev, env->catalog, on_trial_ended, t);
 	}
-	env.tail = own_tail(t);
-	t->canvass = canvass_new(&env);
-	t->overflow = overflow_new(c->ev, &c->lan);
-	t->timer = ev_timer_new(c->ev, review, t);
+	canvass.tail = own_tail(t);
+	t->canvass = canvass_new(&canvass);
+	t->overflow = overflow_new(env->ev, env->lan);
+	t->timer = ev_timer_new(env->ev, review, t);
 	return t;
 }
 
@@ -533,7 +536,7 @@ asks_for_own_leader(const struct takeover *t, const struct imsg *m)
 	if (strcmp(str_or(head.method, ""), "Status.Leader") == 0 &&
 	    schema_decode_all(&dc_request_schema, body, len, &q, NULL) == 0) {
 		asks = str_empty(q.datacenter) ||
-		    strcmp(q.datacenter, t->catalogd->conf.datacenter) == 0;
+		    strcmp(q.datacenter, t->env.conf->datacenter) == 0;
 		schema_clear(&dc_request_schema, &q);
 	}
 	schema_clear(&msg_call_schema, &head);

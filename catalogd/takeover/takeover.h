@@ -6,13 +6,36 @@
 #ifndef CATALOGD_TAKEOVER_TAKEOVER_H
 #define CATALOGD_TAKEOVER_TAKEOVER_H
 
-#include "catalogd/node/context.h"
+#include "catalogd/calls/peers.h"
+#include "catalogd/calls/route.h"
+#include "catalogd/server/snapshot/import.h"
+#include "common/privsep/child.h"
+
+struct takeover;
+struct voter;
+
+/* All of these must outlive the takeover. */
+struct takeover_env {
+	struct child			*child;
+	struct ev			*ev;
+	struct route			*route;
+	struct peer_table		*lan;
+	const struct conf_agent		*conf;
+	const struct conf_catalog	*catalog;
+	const bool			*leaving;	/* this node */
+	/* Opens a Raft connection.  voter_dialed() takes the result. */
+	void				 (*dial)(uint32_t id,
+					    const char *address, void *arg);
+	void				*arg;
+};
 
 /*
  * On a follower, this opens the copy of Consul's log, or makes it from the
- * origin.  Returns NULL with a message in err.
+ * origin.  A follower frees the origin, and sets it to NULL.  Returns NULL with
+ * a message in err.
  */
-struct takeover *takeover_new(struct catalogd *, char *err, size_t errlen);
+struct takeover *takeover_new(const struct takeover_env *, struct origin **,
+    char *err, size_t errlen);
 /* NULL is allowed in all of these, and then they do nothing. */
 void takeover_free(struct takeover *);
 void takeover_on_member(struct takeover *, const struct member *);
