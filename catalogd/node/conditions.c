@@ -456,8 +456,7 @@ check_exposed(const struct catalogd *c)
 			    "It was registered before this agent could serve "
 			    "them." :
 			    "They are in service-defaults or proxy-defaults. An "
-			    "administrator must write that entry again, once all "
-			    "servers run disco 0.7.");
+			    "administrator must write that entry again.");
 }
 
 static void
