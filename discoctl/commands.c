@@ -21,11 +21,11 @@
 
 const struct command commands[] = {
 #include "discoctl/commands/diagnose.def"
+#include "discoctl/commands/services.def"
+#include "discoctl/commands/keys.def"
 #include "discoctl/commands/secure.def"
 #include "discoctl/commands/mesh.def"
 #include "discoctl/commands/migrate.def"
-#include "discoctl/commands/services.def"
-#include "discoctl/commands/keys.def"
 #include "discoctl/commands/agent.def"
 #include "discoctl/commands/servers.def"
 #include "discoctl/commands/access.def"

@@ -14,32 +14,23 @@
 
 static const char *const task_titles[] = {
 	[TASK_DIAGNOSE] = "Monitor and diagnose",
+	[TASK_SERVICES] = "Register and find services",
+	[TASK_KEYS] = "Use keys, locks and events",
 	[TASK_SECURE] = "Secure a cluster",
 	[TASK_MESH] = "Run the service mesh",
 	[TASK_MIGRATE] = "Migrate",
-	[TASK_SERVICES] = "Register and find services",
-	[TASK_KEYS] = "Use keys, locks and events",
 	[TASK_AGENT] = "Run an agent and manage membership",
 	[TASK_SERVERS] = "Back up and manage the servers",
 	[TASK_ACCESS] = "Control access",
 	[TASK_OTHER] = "Other commands",
 };
 
-/* These come first, in this order, and not under their tasks. */
+/* These come first, in this order, and again under their tasks. */
 static const char *const everyday[] = {
-	"members", "catalog services", "services install", "checks", "maint",
+	"members", "catalog services", "services install", "health", "maint",
 	"doctor", "why", "history", "kv get", "kv put", "reload",
 	"snapshot save"
 };
-
-static bool
-is_everyday(const struct command *cmd)
-{
-	for (size_t i = 0; i < NELEM(everyday); i++)
-		if (strcmp(cmd->name, everyday[i]) == 0)
-			return true;
-	return false;
-}
 
 /* Is there a command of several words that starts with these? */
 static bool
@@ -139,7 +130,7 @@ help_list(const char *prog, FILE *out)
 	for (cmd = commands; cmd < commands + ncommands; cmd++) {
 		if (cmd == commands || cmd->task != cmd[-1].task)
 			fprintf(out, "\n%s:\n", task_titles[cmd->task]);
-		if (!stands_below(cmd) && !is_everyday(cmd))
+		if (!stands_below(cmd))
 			fprintf(out, "    %-*s  %s\n", name_width(cmd->task),
 			    cmd->name, cmd->summary);
 	}

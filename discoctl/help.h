@@ -13,7 +13,7 @@
 
 /* Prints the everyday commands on standard error. */
 void help_short(const char *prog);
-/* Prints the everyday commands, and then the others by task. */
+/* Prints the everyday commands, and then all commands by task. */
 void help_list(const char *prog, FILE *);
 /*
  * For a command line that names no command: prints the subcommands of the group

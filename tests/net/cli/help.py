@@ -24,7 +24,7 @@ def run(*args):
 
 def listed(*group):
     names = re.findall(r"^    ([a-z -]*[a-z])  ", run(*group, "-h").stdout, re.MULTILINE)
-    return [[*group, *name.split()] for name in names]
+    return [[*group, *name.split()] for name in dict.fromkeys(names)]
 
 
 def options_of(command):
