@@ -110,7 +110,7 @@ cmd_apply(struct ctl *c, int argc, char **argv)
 		  "this. Default: 1.", NULL },
 		{ "prune", OPT_LIST, &o.prune, "<path>",
 		  "Delete what has no file below this path in DIR, such as "
-		  "keys/shop/ or queries/. Can be repeated.", NULL },
+		  "keys/shop/ or queries/.", NULL },
 		{ "yes", OPT_FLAG, &o.yes, NULL,
 		  "Make the changes. Otherwise they are only listed.",
 		  NULL },

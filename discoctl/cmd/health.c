@@ -380,8 +380,8 @@ cmd_health(struct ctl *c, int argc, char **argv)
 		  "Number of healthy instances that the service needs. "
 		  "Default: 1.", NULL },
 		{ "tag", OPT_LIST, &tags, "<tag>",
-		  "Consider only the instances with this tag. Repeat the "
-		  "option to require several.", NULL },
+		  "Consider only the instances that have every given tag.",
+		  NULL },
 		{ "wait", OPT_DUR, &wait_ns, "<duration>",
 		  "Wait up to this long for enough healthy instances, or "
 		  "without a service until nothing is critical.", NULL },

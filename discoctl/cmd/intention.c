@@ -246,7 +246,7 @@ cmd_intention_create(struct ctl *ctl, int argc, char **argv)
 		{ "file", OPT_FLAG, &files, NULL, "Read each argument as a "
 		    "JSON file with one intention.", NULL },
 		{ "meta", OPT_PAIRS, &meta, "<key=value>", "Store this "
-		    "metadata with the intention. Can be repeated.", NULL },
+		    "metadata with the intention.", NULL },
 		{ "replace", OPT_FLAG, &replace, NULL, "Replace an existing "
 		    "intention between these services.", NULL },
 		{ 0 }

@@ -355,8 +355,8 @@ cmd_query_set(struct ctl *c, int argc, char **argv)
 				    .min = NOT_GIVEN };
 	const struct opt	 opts[] = {
 		{ "failover", OPT_LIST, &to.datacenters, "<datacenter>",
-		  "Try this datacenter if no local instance is healthy. Repeat "
-		  "it for more, or give an empty value for none.", NULL },
+		  "Try this datacenter if no local instance is healthy. An "
+		  "empty value clears the list.", NULL },
 		{ "min", OPT_UINT, &to.min, "<n>",
 		  "Require this many healthy instances. Default: 1 if the "
 		  "service or the tags change, otherwise 0.", NULL },
@@ -366,8 +366,8 @@ cmd_query_set(struct ctl *c, int argc, char **argv)
 		{ "service", OPT_STR, &to.service, "<name>",
 		  "Select this service. A new query needs it.", NULL },
 		{ "tag", OPT_LIST, &to.tags, "<tag>",
-		  "Select only instances with this tag. Repeat it to require "
-		  "more, or give an empty value for none.", NULL },
+		  "Select only instances that have every given tag. An empty "
+		  "value clears the list.", NULL },
 		{ 0 }
 	};
 	struct lookup		 l;

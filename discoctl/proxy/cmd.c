@@ -237,7 +237,7 @@ cmd_connect_proxy(struct ctl *c, int argc, char **argv)
 		{ "service", OPT_STR, &o.service, "<name>",
 		  "Act as this service, with settings from the options.", NULL },
 		{ "upstream", OPT_LIST, &o.upstreams, "<name:[address:]port>",
-		  "Relay a local port to a service. Can be repeated.", NULL },
+		  "Relay a local port to a service.", NULL },
 		{ "listen", OPT_STR, &o.listen, "<address:port>",
 		  "Accept other services on this address.", NULL },
 		{ "service-addr", OPT_STR, &o.service_addr, "<address:port>",

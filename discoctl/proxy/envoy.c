@@ -340,7 +340,7 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 		  "Address of the gateway for other datacenters.", NULL },
 		{ "bind-address", OPT_LIST, &o.gateway.bind_addresses,
 		  "<name=address:port>",
-		  "Bind the listeners here. Can be repeated.", NULL },
+		  "Bind the listeners here.", NULL },
 		{ "deregister-after-critical", OPT_STR,
 		  &o.gateway.deregister_after, "<duration>",
 		  "Deregister a gateway that is down this long. Default: 6h.",

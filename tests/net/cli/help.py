@@ -74,6 +74,9 @@ def check_command(command, commands, manual):
     if command == ["agent"]:
         return
     expect(max(map(len, text.splitlines())) <= 80, f"help {name} is wider than 80 columns")
+    for entry in re.findall(r"^  -.*(?:\n     .*)+", text, re.MULTILINE):
+        expect(entry.lower().count("repeat") < 2,
+               f"{name} {entry.split()[0]} says twice that it can be repeated")
     expect(re.search(rf"^\.(It )?Cm {name}( |$)", manual, re.MULTILINE),
            f"{name} is not in the manual")
     for option in options_of(command):
