@@ -202,6 +202,10 @@ help_command(struct ctl *c, int argc, char **argv)
 	char	 option[] = "-h", *args[] = { option, NULL };
 	int	 words;
 
+	if (strcmp(argv[0], "options") == 0) {
+		usage_common(stdout);
+		return 0;
+	}
 	if ((c->cmd = command_find(argc, argv, &words)) == NULL)
 		return help_partial(c, argc, argv, true);
 	/* The other program lists its options, but has no example for us. */

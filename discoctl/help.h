@@ -22,7 +22,10 @@ void help_list(const char *prog, FILE *);
  * Returns the exit status.
  */
 int help_partial(const struct ctl *, int argc, char **argv, bool asked);
-/* "help COMMAND".  argv holds at least one word.  Returns the exit status. */
+/*
+ * "help COMMAND" and "help options".  argv holds at least one word.  Returns
+ * the exit status.
+ */
 int help_command(struct ctl *, int argc, char **argv);
 
 #endif

@@ -148,6 +148,8 @@ bool options_only(struct ctl *, const struct opt *, int argc, char **argv,
 size_t all_options(struct ctl *, const struct opt *own, struct opt *out);
 /* Prints the help of the current command, whose own options are given. */
 void usage(const struct ctl *, const struct opt *, FILE *);
+/* Describes the common options, which usage() only names. */
+void usage_common(FILE *);
 /* 0, 1, or -1: the words of Go's strconv.ParseBool. */
 int truth_of_word(const char *);
 /*

@@ -66,6 +66,40 @@ print_options(const char *title, const struct opt *o, size_t n, FILE *out)
 	}
 }
 
+/* Prints only the names, because most commands have these options. */
+static void
+name_common_options(const char *prog, const struct opt *o, size_t n, FILE *out)
+{
+	size_t	column = LINE_WIDTH;
+
+	if (n == 0)
+		return;
+	fprintf(out, "\nCommon options (see \"%s help options\"):", prog);
+	for (; n > 0; n--, o++) {
+		size_t	width = strlen(" -") + strlen(o->name);
+
+		if (column + width > LINE_WIDTH) {
+			fputs("\n ", out);
+			column = 1;
+		}
+		fprintf(out, " -%s", o->name);
+		column += width;
+	}
+	fputc('\n', out);
+}
+
+void
+usage_common(FILE *out)
+{
+	const struct command	any = { .flags = CMD_HTTP | CMD_DC | CMD_NS };
+	struct ctl		c = { .cmd = &any };
+	struct opt		opts[OPTIONS_MAX];
+
+	fprintf(out, "The help of each command names the common options that "
+	    "it accepts.\n");
+	print_options("Common options", opts, all_options(&c, NULL, opts), out);
+}
+
 void
 usage(const struct ctl *c, const struct opt *own, FILE *out)
 {
@@ -75,10 +109,13 @@ usage(const struct ctl *c, const struct opt *own, FILE *out)
 
 	while (own != NULL && own[nown].name != NULL)
 		nown++;
+	/* -format follows the command's own options, and counts as one. */
+	if (c->cmd->flags & CMD_TABLE)
+		nown++;
 	fprintf(out, "Usage: %s %s %s\n\n", c->prog, c->cmd->name,
 	    c->cmd->synopsis);
 	print_wrapped(c->cmd->text, 0, out);
 	print_examples(c->cmd->examples, out);
 	print_options("Options", opts, nown, out);
-	print_options("Common options", opts + nown, n - nown, out);
+	name_common_options(c->prog, opts + nown, n - nown, out);
 }

@@ -28,7 +28,8 @@ def listed(*group):
 
 
 def options_of(command):
-    return re.findall(r"^  (-[\w-]+)", run(*command, "-h").stdout, re.MULTILINE)
+    lines = re.findall(r"^ ((?: -[\w-]+)+)", run(*command, "-h").stdout, re.MULTILINE)
+    return " ".join(lines).split()
 
 
 def expect(condition, message):
