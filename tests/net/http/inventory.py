@@ -193,13 +193,11 @@ def check_page():
     versions = page_table("What each version added")
     wrong = {row.since for row in ROWS} - {cells[0] for cells in versions}
     told(not wrong, "the page has each version", wrong)
-    named = [(row, since, works) for since, served, other in versions
-             for works, text in ((True, served), (False, other))
-             for name in re.findall("`(?:/v1/)?([^`]+)`", text)
+    named = [(row, since) for since, served in versions
+             for name in re.findall("`(?:/v1/)?([^`]+)`", served)
              for row in rows_of("route") + rows_of("key") + rows_of("kind") if row.name == name
              if name not in ("version", "connect.enabled")]     # named for their effect
-    wrong = [row for row, since, works in named
-             if row.since != since or (row.verdict == "served") != works]
+    wrong = [row for row, since in named if row.since != since or row.verdict != "served"]
     told(named and not wrong, "the page's routes and keys have the table's versions and verdicts",
          wrong)
 
