@@ -108,23 +108,38 @@ START_TEST(wrong_flags_are_named)
 }
 END_TEST
 
+/* Returns true if a line of the text begins with these macros and this word. */
+static bool
+has_line(const char *text, const char *macros, const char *word)
+{
+	char want[96];
+
+	snprintf(want, sizeof(want), "\n%s %s\n", macros, word);
+	if (strstr(text, want) == NULL)
+		snprintf(want, sizeof(want), "\n%s %s ", macros, word);
+	return strstr(text, want) != NULL;
+}
+
 START_TEST(every_option_is_in_usage_and_man_page)
 {
-	char want[96], name[64], *page;
-	const char *p;
+	char name[64], *page, *regular;
+	const char *p, *end;
 	size_t lines = 0, len;
 
 	page = file_read("man/discod.8", 1 << 20, &len);
 	ck_assert_msg(page != NULL, "man/discod.8: run from the top");
+	/* An option that is named after its key is only listed. */
+	ck_assert_ptr_nonnull(p = strstr(page, ".Ss Options that set a key"));
+	ck_assert_ptr_nonnull(end = strstr(p, "\n.Bl"));
+	regular = xstrndup(p, (size_t)(end - p));
 	for (p = config_usage; (p = strstr(p, "\n  -")) != NULL; lines++) {
 		p += strlen("\n  -");
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(p, " \n"), p);
-		snprintf(want, sizeof(want), "\n.It Fl %s\n", name);
-		if (strstr(page, want) == NULL)
-			snprintf(want, sizeof(want), "\n.It Fl %s ", name);
-		ck_assert_msg(strstr(page, want) != NULL, "-%s", name);
+		ck_assert_msg(has_line(page, ".It Fl", name) ||
+		    has_line(regular, ".Fl", name), "-%s", name);
 	}
 	ck_assert_uint_gt(lines, 60);
+	free(regular);
 	free(page);
 }
 END_TEST
