@@ -438,6 +438,7 @@ add_said(struct acl_rules *r, const struct said *s, enum acl_syntax syntax)
 	const char	*intentions = str_or(s->intentions.text, "");
 	struct acl_rule	*rule;
 
+	progress();
 	if ((*policy != '\0' || s->kind->name != NULL) &&
 	    !is_good(grant_of(policy), s->kind))
 		return complain(s, "policy", policy);
@@ -474,6 +475,7 @@ reader_clear(struct reader *r)
 	size_t	 i;
 
 	for (i = 0; i < r->n; i++) {
+		progress();
 		free(r->said[i].name);
 		free(r->said[i].policy.text);
 		free(r->said[i].intentions.text);

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/progress.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/hcl_int.h"
@@ -235,6 +236,7 @@ node_free(struct text_node *n)
 		n->child = c->next;
 		node_free(c);
 	}
+	progress();
 	free(n->key);
 	free(n);
 }

@@ -243,8 +243,10 @@ changes_clear(struct changes *c)
 		progress();
 		free(c->item[i].name);
 	}
-	for (i = 0; i < c->nnames; i++)
+	for (i = 0; i < c->nnames; i++) {
+		progress();
 		free(c->name[i].name);
+	}
 	for (i = 0; i < c->ndelays; i++) {
 		progress();
 		free(c->delay[i].key);
@@ -253,11 +255,15 @@ changes_clear(struct changes *c)
 		progress();
 		schema_clear(&session_schema, &c->ended.item[i]);
 	}
+	for (i = 0; i < c->acl.n; i++) {
+		progress();
+		free(c->acl.item[i]);
+	}
 	free(c->ended.item);
 	free(c->item);
 	free(c->name);
 	free(c->delay);
-	strs_clear(&c->acl);
+	free(c->acl.item);
 	strs_clear(&c->unsettled);
 	memset(c, 0, sizeof(*c));
 }

@@ -9,6 +9,7 @@
 
 #include "catalogd/server/store/store_config_i.h"
 #include "catalogd/server/store/store_resolver.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 
 /* The entry `from` names the service `to`. */
@@ -121,6 +122,7 @@ ref_insert(struct config_refs *tree, const char *to,
 {
 	struct config_ref *ref = xcalloc(1, sizeof(*ref));
 
+	progress();
 	ref->to = to;
 	ref->from = from;
 	if (RB_INSERT(config_refs, tree, ref) == NULL)
@@ -233,6 +235,7 @@ config_dependents(const struct store *s, const char *name, size_t *n)
 
 	search_add(&x, name);
 	while ((at = SLIST_FIRST(&x.pending)) != NULL) {
+		progress();
 		SLIST_REMOVE_HEAD(&x.pending, next);
 		for (ref = RB_NFIND(config_refs, all, at);
 		    ref != NULL && strcasecmp(ref->to, at->to) == 0;
@@ -241,6 +244,7 @@ config_dependents(const struct store *s, const char *name, size_t *n)
 	}
 	names = xcalloc(x.n, sizeof(*names));
 	for (*n = 0; (at = RB_MIN(config_refs, &x.found)) != NULL; free(at)) {
+		progress();
 		names[(*n)++] = at->to;
 		RB_REMOVE(config_refs, &x.found, at);
 	}

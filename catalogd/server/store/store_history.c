@@ -275,6 +275,7 @@ row_add(struct store *s, struct history_row *r)
 	struct past_thing	*t = p->thing = thing_get(h, r);
 	struct past_class	*c = class_of(h, t);
 
+	progress();
 	p->order = ++h->order;
 	TAILQ_INSERT_TAIL(&c->rows, p, entry);
 	RB_INSERT(past_owned, &c->owned, p);

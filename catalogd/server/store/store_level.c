@@ -7,6 +7,7 @@
 
 #include "catalogd/server/store/store_snapshot.h"
 #include "catalogd/server/store/store_virtual_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 
 #define LEVEL_UNRECORDED 4	/* the level of a log that records none */
@@ -114,10 +115,12 @@ merge_rows(const struct history_row_vec *a, const struct history_row_vec *b)
 {
 	struct history_row_vec	all = { 0 };
 
-	for (size_t i = 0, k = 0; i < a->n || k < b->n;)
+	for (size_t i = 0, k = 0; i < a->n || k < b->n;) {
+		progress();
 		*(struct history_row *)VEC_ADD(&all) = k == b->n ||
 		    (i < a->n && a->item[i].index <= b->item[k].index) ?
 		    a->item[i++] : b->item[k++];
+	}
 	return all;
 }
 

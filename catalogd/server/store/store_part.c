@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/server/store/store_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 
@@ -195,10 +196,14 @@ store_part(const struct store *s, const struct txn_op_vec *ops)
 	c.to = store_new();
 	c.to->no_terms = true;
 	c.from = s;
-	for (i = 0; i < ops->n; i++)
+	for (i = 0; i < ops->n; i++) {
+		progress();
 		copy_catalog(&c, &ops->item[i]);
-	for (i = 0; i < ops->n; i++)
+	}
+	for (i = 0; i < ops->n; i++) {
+		progress();
 		copy_keys(&c, &ops->item[i]);
+	}
 	session_link(c.to);
 	return c.to;
 }

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "catalogd/server/store/store_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
@@ -120,6 +121,7 @@ plan_checks(const struct register_request *req, const struct plan *p,
 	size_t i;
 
 	for (i = 0; i < req->checks.n; i++) {
+		progress();
 		c = &req->checks.item[i];
 		if (strcmp(str_or(c->node, ""), str_or(req->node, "")) != 0) {
 			xasprintf(error, "check node \"%s\" does not match "

@@ -209,6 +209,7 @@ index_add(struct index_list *v, const char *prefix, const char *key,
 
 	if (value == 0)
 		return;
+	progress();
 	x = VEC_ADD(v);
 	xasprintf(&x->key, "%s%s", prefix, key);
 	x->value = value;
@@ -220,6 +221,7 @@ index_cmp(const void *pa, const void *pb)
 	const struct snap_index *a = pa, *b = pb;
 	int c;
 
+	progress();
 	c = strcasecmp(a->key, b->key);
 	return c != 0 ? c : strcmp(a->key, b->key);
 }

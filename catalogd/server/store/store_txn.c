@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "catalogd/server/store/store_i.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 
@@ -557,6 +558,7 @@ run_all(struct run *r, const struct txn_op_vec *ops)
 
 	memset(r->out, 0, sizeof(*r->out));
 	for (i = 0; i < ops->n; i++) {
+		progress();
 		run_op(r, &ops->item[i]);
 		if (r->error == NULL)
 			continue;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/server/stream/queue.h"
+#include "common/base/progress.h"
 #include "common/base/util.h"
 
 /* An empty queue keeps an array of this many items. */
@@ -35,6 +36,7 @@ update_new(const struct wbuf *encoded, size_t *memory)
 void
 update_drop(struct shared *update, size_t *memory)
 {
+	progress();
 	if (update != NULL && update->holders == 1)
 		*memory -= sizeof(*update) + update->cap;
 	shared_drop(update);
