@@ -71,12 +71,6 @@ struct follower {
 	uint64_t		 request_end_ns;
 };
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 /* ---- the services ---- */
 
 /* Adds the service if it is unknown.  The pointer lasts until the next call. */

@@ -43,12 +43,6 @@ struct survey {
 	}				 failures;	/* by node and ID */
 };
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 /* ---- requests ---- */
 
 static char *

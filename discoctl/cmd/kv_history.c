@@ -298,14 +298,6 @@ cmd_kv_history(struct ctl *c, int argc, char **argv)
 
 /* ---- rollback ---- */
 
-static const struct json *
-first_of(const struct json *plan, const char *list)
-{
-	const struct json	*j = json_get(plan, list);
-
-	return j != NULL ? j->child : NULL;
-}
-
 /* Prints the keys of a plan, and returns how many of them it writes. */
 static size_t
 print_steps(const struct json *plan)
@@ -315,14 +307,14 @@ print_steps(const struct json *plan)
 	size_t		 writes = 0;
 
 	table_row(t, "Key\tAction");
-	for (const struct json *k = first_of(plan, "Keys"); k != NULL;
+	for (const struct json *k = first_of(json_get(plan, "Keys")); k != NULL;
 	    k = k->next) {
 		reason = text_of(k, "Reason");
 		table_row(t, "%s\t%s%s%s", text_of(k, "Key"),
 		    text_of(k, "Action"), *reason != '\0' ? ": " : "", reason);
 		writes += strcmp(text_of(k, "Action"), STEP_SKIP) != 0;
 	}
-	if (first_of(plan, "Keys") != NULL)
+	if (first_of(json_get(plan, "Keys")) != NULL)
 		table_print(t, stdout);
 	table_free(t);
 	return writes;
@@ -335,14 +327,14 @@ print_changes(const struct json *plan)
 	char		 when[TIME_TEXT];
 
 	table_row(t, "Time\tAuthor\tDeleted\tReplaced\tUndo with");
-	for (const struct json *x = first_of(plan, "Changes"); x != NULL;
-	    x = x->next)
+	for (const struct json *x = first_of(json_get(plan, "Changes"));
+	    x != NULL; x = x->next)
 		table_row(t, "%s\t%s\t%s\t%s\t-index=%lld", time_text(x, when),
 		    author_text(x), text_of(x, "Deleted"),
 		    text_of(x, "Replaced"), number_of(x, "Index") - 1);
-	if (first_of(plan, "Changes") != NULL) {
+	if (first_of(json_get(plan, "Changes")) != NULL) {
 		printf("%sThe latest and the largest changes:\n",
-		    first_of(plan, "Keys") != NULL ? "\n" : "");
+		    first_of(json_get(plan, "Keys")) != NULL ? "\n" : "");
 		table_print(t, stdout);
 		printf("\n");
 	}
@@ -395,8 +387,8 @@ roll_back_tree(struct ctl *c, const char *prefix, uint64_t index, bool yes)
 	if (!yes)
 		print_changes(ans.json);
 	fflush(stdout);
-	for (const struct json *w = first_of(ans.json, "Warnings"); w != NULL;
-	    w = w->next)
+	for (const struct json *w = first_of(json_get(ans.json, "Warnings"));
+	    w != NULL; w = w->next)
 		fprintf(stderr, "Warning: %s\n", str_or(w->str, ""));
 	if (*text_of(ans.json, "Refusal") != '\0') {
 		fprintf(stderr, "Error! Cannot roll back %s: %s\n",

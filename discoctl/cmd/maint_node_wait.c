@@ -44,12 +44,6 @@ is_overdue(void *arg)
 	return left_ns(arg) < -GRACE_NS;
 }
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 /* Returns false with the obstacle set.  It frees the path. */
 static bool
 call(struct node_wait *w, const char *method, char *path, struct answer *a)

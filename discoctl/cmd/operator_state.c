@@ -28,13 +28,6 @@ static const struct line state_lines[] = {
 	{ NULL, NULL }
 };
 
-static const struct json *
-first_of(const struct json *j, const char *key)
-{
-	j = json_get(j, key);
-	return j == NULL ? NULL : j->child;
-}
-
 static void
 print_lines(const struct line *l, const struct json *object, int indent,
     int width)
@@ -66,10 +59,10 @@ print_state(const struct json *state)
 	const struct json	*s;
 
 	print_lines(state_lines, state, 0, 29);
-	print_ids("Voters:", first_of(state, "Voters"));
-	print_ids("Read Replicas:", first_of(state, "ReadReplicas"));
+	print_ids("Voters:", first_of(json_get(state, "Voters")));
+	print_ids("Read Replicas:", first_of(json_get(state, "ReadReplicas")));
 	puts("Servers:");
-	for (s = first_of(state, "Servers"); s != NULL; s = s->next) {
+	for (s = first_of(json_get(state, "Servers")); s != NULL; s = s->next) {
 		printf("   %s\n", text_of(s, "ID"));
 		print_lines(server_lines, s, 6, 15);
 	}
@@ -127,7 +120,7 @@ print_usage(const struct json *response, bool billable, bool connect)
 {
 	const struct json	*u;
 
-	for (u = first_of(response, "Usage"); u != NULL; u = u->next) {
+	for (u = first_of(json_get(response, "Usage")); u != NULL; u = u->next) {
 		if (billable)
 			print_billable(u);
 		if (billable && connect)

@@ -41,12 +41,6 @@ signs(const struct json *root)
 	return v != NULL && v->truth;
 }
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 /* Has it a certificate of that root? */
 static bool
 is_of(const struct json *member, const char *mark)

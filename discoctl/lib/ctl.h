@@ -242,6 +242,8 @@ char *namespace_of(const struct ctl *);
 /* Text of a member; "" when it is not there. */
 const char *text_of(const struct json *, const char *key);
 long long number_of(const struct json *, const char *key);
+/* Returns the first element or member, or NULL.  The argument may be NULL. */
+const struct json *first_of(const struct json *);
 
 /* ---- input.c ---- */
 

@@ -13,12 +13,6 @@
 /* A forced leave takes effect within this time, unless the host refutes it. */
 #define REQUEST_NS	(300 * NS_PER_S)
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 static bool
 is_change(const struct json *row, const char *kind, const char *to)
 {

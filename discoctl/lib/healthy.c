@@ -11,12 +11,6 @@
 #include "discoctl/lib/healthy.h"
 #include "discoctl/lib/permission.h"
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 /* ---- the rule of DNS ---- */
 
 enum healthy_state

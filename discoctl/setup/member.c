@@ -66,12 +66,6 @@ member_clear_node(struct own_node *n)
 	free(n->datacenter);
 }
 
-static const struct json *
-first_of(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 static bool
 is_true(const struct json *j, const char *key)
 {
