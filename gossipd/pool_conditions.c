@@ -253,7 +253,7 @@ report_members(struct pool *p)
 	report_group(p, CONDITION_MEMBERS_FAILED, &c->failed,
 	    "listed as failed");
 	report_group(p, CONDITION_UNSUPPORTED_VERSION, &c->old_disco,
-	    "running a version before 1.0");
+	    "running a version before " BASE_VERSION);
 	/* Each datacenter upgrades or leaves Consul at its own pace. */
 	if (p->wan)
 		return;

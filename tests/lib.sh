@@ -88,6 +88,8 @@ old_programs() {
 
 # level_of PROGRAMS: prints the feature level of the programs in a directory, such as 1.0.
 level_of() { "$1/discod" -version | sed -nE 's/^discod ([0-9]+\.[0-9]+)\..*/\1/p'; }
+# base_level: prints the oldest level that this version runs beside, and downgrades to.
+base_level() { sed -n 's/^#define BASE_VERSION "\(.*\)"/\1/p' common/base/version.h; }
 
 # check DESCRIPTION COMMAND...: once.
 check() {

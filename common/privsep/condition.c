@@ -8,6 +8,7 @@
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/base/version.h"
 #include "common/net/ev.h"
 #include "common/privsep/condition_page.h"
 #include "common/privsep/condition_table.h"

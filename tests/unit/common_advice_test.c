@@ -6,6 +6,7 @@
 
 #include "common/base/advice.h"
 #include "common/base/util.h"
+#include "common/base/version.h"
 #include "common/privsep/condition_page.h"
 #include "tests/unit/common_unit.h"
 

@@ -224,6 +224,19 @@ announce(const char *name, const char *build)
 	wb_free(&meta);
 }
 
+static char last_fix[512];	/* of the last condition that was listed */
+
+static void
+remember_fix(const struct condition *c)
+{
+	struct condition_report r = { 0 };
+
+	condition_report_add(&r, c, "self");
+	(void)snprintf(last_fix, sizeof(last_fix), "%s",
+	    r.conditions.item->fix);
+	schema_clear(&condition_report_schema, &r);
+}
+
 /* Returns node 0's conditions as lines of kind and evidence, in one buffer. */
 static const char *
 conditions_of(bool wan, const char *datacenter)
@@ -241,10 +254,12 @@ conditions_of(bool wan, const char *datacenter)
 	conditions_sweep(0);
 	conditions_list(&r, gossipd_now() / NS_PER_MS);
 	text[0] = '\0';
-	for (i = 0; i < r.conditions.n; i++)
+	for (i = 0; i < r.conditions.n; i++) {
 		len += (size_t)snprintf(text + len, sizeof(text) - len,
 		    "%s: %s\n", r.conditions.item[i].kind,
 		    r.conditions.item[i].evidence);
+		remember_fix(&r.conditions.item[i]);
+	}
 	schema_clear(&condition_report_schema, &r);
 	return text;
 }
@@ -262,23 +277,25 @@ START_TEST(other_versions_are_counted_and_named)
 	ck_assert_str_eq(conditions(), "");
 	announce("follower", "1.16.4:disco" DISCO_VERSION);
 	ck_assert_str_eq(conditions(), "");
-	announce("old", "1.8.7:disco1.0.0");
+	announce("old", "1.8.7:disco" BASE_VERSION ".0");
 	announce("other", "1.16.4:0f1e2d3c");
 	ck_assert_str_eq(conditions(), "mixed-versions: 1 of 5 members is "
 	    "running another version than this node's " DISCO_VERSION ": old "
-	    "(1.0.0).\n"
+	    "(" BASE_VERSION ".0).\n"
 	    "consul-members: 1 of 5 members is running Consul: other "
 	    "(1.16.4).\n");
 	mesh_free(&m);
 }
 END_TEST
 
-START_TEST(a_version_before_1_0_is_unsupported)
+START_TEST(a_version_before_the_previous_is_unsupported)
 {
 	cluster(1);
-	announce("ancient", "1.8.7:disco0.11.0");
+	announce("ancient", "1.8.7:disco1.1.0");
 	ck_assert_str_eq(conditions(), "unsupported-version: 1 of 2 members is "
-	    "running a version before 1.0: ancient (0.11.0).\n");
+	    "running a version before " BASE_VERSION ": ancient (1.1.0).\n");
+	ck_assert_ptr_nonnull(strstr(last_fix, "Upgrade every member to "
+	    BASE_VERSION ", and only then to this version."));
 	ck_assert_ptr_nonnull(strstr(conditions_of(true, "dc2"), "ancient"));
 	/* The LAN pool already reports a server of its own datacenter. */
 	ck_assert_str_eq(conditions_of(true, "dc1"), "");
@@ -322,6 +339,6 @@ UNIT_MAIN("gossipd_conditions",
     a_node_that_nothing_reaches_does_not_blame_udp,
     only_a_large_skew_is_reported,
     other_versions_are_counted_and_named,
-    a_version_before_1_0_is_unsupported,
+    a_version_before_the_previous_is_unsupported,
     a_pool_near_its_limit_is_reported,
     a_long_list_keeps_the_fault_that_explains_most)
