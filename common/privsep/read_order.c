@@ -21,7 +21,6 @@ read_order_exempts(const struct method *m)
 	case METHOD_acl_role_resolve:
 	case METHOD_acl_token_read:
 	case METHOD_list_index:
-	case METHOD_service_index:
 	case METHOD_status_disco_server:
 	case METHOD_status_leader:
 	case METHOD_status_peers:

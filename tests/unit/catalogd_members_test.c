@@ -443,6 +443,7 @@ struct other {
 	call_fn			*fn;
 	void			*fn_arg;
 	size_t			 nasked, ndialled;
+	size_t			 nstrangers;	/* calls to other members */
 };
 
 static void *
@@ -456,6 +457,8 @@ on_call(const struct msg_call *m, const uint8_t *body, size_t len,
 	(void)len;
 	(void)timeout_ms;
 	ck_assert_str_eq(m->method, "Status.DiscoServer");
+	if (strncmp(m->server, "node", 4) != 0)
+		o->nstrangers++;
 	if (strcmp(m->server, "node2") != 0)
 		return w;	/* of itself: that takes its time */
 	ck_assert_ptr_null(o->fn);
@@ -492,7 +495,10 @@ on_answer(void *arg)
 {
 	struct world *w = arg;
 	struct other *o = w->own;
-	struct disco_server is = { .raft_id = 4711, .node_id = S(o->says) };
+	struct disco_server is = {
+		.raft_id = 4711, .node_id = S(o->says),
+		.address = S("10.77.0.2:8300")
+	};
 	call_fn *fn = o->fn;
 	struct wbuf b;
 
@@ -572,8 +578,7 @@ START_TEST(a_forged_member_does_not_speak_for_a_server)
 	tell_server(&w, "other", "10.77.0.9", OLD);
 	ck_assert_str_eq(membership_by_id(w.srv, OLD)->name, "node2");
 	membership_ask(w.srv, &member_find(w.srv, "first")->m, 0);
-	ck_assert_str_eq(membership_ident(w.srv, OLD)->asked_at,
-	    "10.77.0.2:8300");
+	ck_assert_uint_eq(o.nstrangers, 0);
 	ev_timer_free(o.answer);
 	world_clear(&w);
 	unit_dir_remove(dir);

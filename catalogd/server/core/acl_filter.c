@@ -481,7 +481,6 @@ see_whole_result(const struct server_call *c)
 		    NULL) == NULL || see_all(acl, ACL_SERVICE, NULL);
 	case METHOD_catalog_service_nodes:
 	case METHOD_health_service_nodes:
-	case METHOD_service_index:
 	case METHOD_health_service_checks:
 		return see_all(acl, ACL_NODE, NULL) &&
 		    see_all(acl, ACL_SERVICE,

@@ -446,7 +446,6 @@ KINDS = {
     "Disco.Departure (forced)": needs("operator:write", lambda d: {
         "Node": "n1", "Kind": "force-leave"}),
     "Disco.ListIndex": rows(lambda d: {"Topic": 1001, "Key": d.one(SERVICES)}),
-    "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),
     "PUT /v1/disco/maintenance/": needs("node:write:n1", tail("n1?enable=true")),
     "Disco.Maintenance": needs("node:write:n1", lambda d: {
