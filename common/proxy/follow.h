@@ -56,7 +56,6 @@ struct feed_request {
 	uint64_t	 wait_ms;	/* to block at the servers */
 	bool		 allow_stale;
 	bool		 consistent;
-	bool		 only_tcp;	/* no routers and splitters */
 };
 
 struct follower_ops {

@@ -267,15 +267,11 @@ set_protocol(struct source *source, const char *protocol)
 void
 feed_chain(struct feed *feed, const struct chain_response *response)
 {
-	/* Only a service that speaks HTTP has a router or a splitter. */
-	const bool is_http = feed->request.only_tcp ||
-	    config_is_http(str_or(response->chain.protocol, ""));
-
-	feed->request.only_tcp = false;
 	if (!feed_accept(feed, response->index, response->history_id))
 		return;
 	feed->chainless = false;
-	feed->source->resolved.is_http = is_http;
+	feed->source->resolved.is_http =
+	    config_is_http(str_or(response->chain.protocol, ""));
 	if (feed->request.kind == FEED_PROTOCOL)
 		set_protocol(feed->source, response->chain.protocol);
 	else
@@ -404,15 +400,6 @@ feed_failed(struct feed *feed, const char *error)
 {
 	char *problem;
 
-	/* Servers and agents before 1.2 give only the resolver of that. */
-	if (feed->request.kind == FEED_CHAIN && !feed->request.only_tcp &&
-	    err_is_chain_only_for_tcp(error)) {
-		feed->request.only_tcp = true;
-		feed->running = false;
-		ev_timer_set(feed->timer, 0);
-		return;
-	}
-	feed->request.only_tcp = false;
 	if (feed->timer != NULL) {
 		feed->denied = err_is_denial(error);
 		query_loop_failed(&feed->loop);

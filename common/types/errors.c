@@ -300,13 +300,6 @@ err_is_no_chain(const char *error)
 }
 
 bool
-err_is_chain_only_for_tcp(const char *error)
-{
-	return err_is_no_chain(error) &&
-	    strstr(error, ": it has a service-") != NULL;
-}
-
-bool
 err_is_intention_not_found(const char *error)
 {
 	return equals(unwrap(error), ERR_INTENTION_NOT_FOUND);

@@ -144,8 +144,6 @@ bool err_is_bad_request(const char *);
 
 bool err_is_query_not_found(const char *);
 bool err_is_no_chain(const char *);
-/* The server compiles this service's chain only with the protocol TCP. */
-bool err_is_chain_only_for_tcp(const char *);
 /* These two match only the bare text, as Consul's HTTP API does. */
 bool err_is_intention_not_found(const char *);
 bool err_is_ca_state_read_only(const char *);

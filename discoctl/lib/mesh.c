@@ -82,8 +82,6 @@ path_of(const struct feed_request *request)
 	if (!str_empty(request->datacenter))
 		add_param(&path, request->kind == FEED_CHAIN ? "compile-dc" :
 		    "dc", request->datacenter);
-	if (request->only_tcp)
-		add_param(&path, "override-protocol", "tcp");
 	if (request->target != NULL && !str_empty(request->target->filter))
 		add_param(&path, "filter", request->target->filter);
 	if (request->kind == FEED_ADDRESS && !str_empty(request->caller))

@@ -686,7 +686,7 @@ read_targets(struct ctl *c, struct diagnosis *d,
 	const struct sidecar_upstream	 upstream = {
 		.name = (char *)d->destination, .datacenter = d->datacenter
 	};
-	struct feed_request		 request = {
+	const struct feed_request	 request = {
 		.kind = FEED_CHAIN, .name = d->destination,
 		.datacenter = d->datacenter
 	};
@@ -694,13 +694,6 @@ read_targets(struct ctl *c, struct diagnosis *d,
 	char				*error = NULL;
 
 	mesh_read(c, &request, &result);
-	if ((request.only_tcp = err_is_chain_only_for_tcp(result.error))) {
-		note(d, REMARK, "The router or splitter of %s has no effect "
-		    "until this agent and the servers run disco 1.2.",
-		    d->destination);
-		mesh_result_clear(&result);
-		mesh_read(c, &request, &result);
-	}
 	(void)sidecar_resolve(&upstream, result.error == NULL ?
 	    &result.chain.chain : NULL, targets);
 	if (err_is_no_chain(result.error))

@@ -190,10 +190,8 @@ fetch_intentions(struct fetch *f, const struct feed_request *request)
 static struct fetch *
 fetch_chain(struct fetch *f, const struct feed_request *request)
 {
-	char			 tcp[] = "tcp";
-	struct chain_request	 query = {
-		.name = (char *)request->name,
-		.protocol = request->only_tcp ? tcp : NULL, .catch_all = true,
+	struct chain_request query = {
+		.name = (char *)request->name, .catch_all = true,
 		.compile_dc = (char *)request->datacenter
 	};
 
