@@ -7,10 +7,6 @@
 
 #include "common/types/config_entry.h"
 
-/* The refusal of a routed port; see struct ingress_port. */
-#define INGRESS_TOO_OLD	"its service has a router or a splitter, which needs " \
-			"disco 1.2 for the gateway and its agent"
-
 /* Returns NULL if the entry's listener can be served, or a static reason. */
 const char *ingress_refusal(const struct config_entry *,
     const struct entry_listener *);

@@ -26,7 +26,6 @@ SCHEMA_DEFINE(gateway_config, GATEWAY_CONFIG)
 	F(T, STR, , host, "LocalBindAddress", 0, NULL)			\
 	F(T, INT, , port, "LocalBindPort", 0, NULL)			\
 	F(T, PTR, gateway_config, config, "Config", S_OPT, NULL)	\
-	F(T, BOOL, , routed, GATEWAY_ROUTED, S_OPT, NULL)		\
 	F(T, STR, , refusal, GATEWAY_REFUSAL, S_OPT, NULL)
 SCHEMA_DECLARE(gateway_upstream, GATEWAY_UPSTREAM)
 SCHEMA_DEFINE(gateway_upstream, GATEWAY_UPSTREAM)
@@ -127,8 +126,7 @@ put_upstream(struct encoder *x, const struct ingress_port *port,
 		.service = port->service, .port = port->port,
 		.host = (char *)(uintptr_t)host,
 		.config = port->max_conns > 0 ? &config : NULL,
-		.routed = port->routed && refusal == NULL,
-		.refusal = (char *)(uintptr_t)str_or(refusal, port->refusal)
+		.refusal = (char *)(uintptr_t)refusal
 	};
 
 	schema_encode(&gateway_upstream_schema, &upstream, &x->items);

@@ -11,7 +11,7 @@
 
 /* An upstream with this member is not served.  Its value is the reason. */
 #define GATEWAY_REFUSAL		"Refusal"
-/* With this one, that is only for older versions; see struct ingress_port. */
+/* An agent of 1.2 adds this one to a refusal that must be ignored. */
 #define GATEWAY_ROUTED		"Routed"
 
 /* These keys of a gateway's Config select its addresses, as for Envoy. */

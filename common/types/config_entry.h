@@ -204,8 +204,7 @@ SCHEMA_DECLARE(entry_listener, ENTRY_LISTENER)
 
 /*
  * What a gateway does on a port.  Refusal says why it does not listen there.
- * With Routed, that is only for versions before 1.2, which would ignore the
- * service's router or splitter.
+ * Servers of 1.2 also send Routed, with a Refusal that must be ignored.
  */
 #define INGRESS_PORT(F, T)						\
 	F(T, INT, , port, "Port", 0, NULL)				\

@@ -149,8 +149,6 @@ gateway_ports(const struct store *store, const char *gateway,
 		str_set(&port->protocol,
 		    config_is_http(str_or(l->protocol, "")) ? "http" : NULL);
 		port->max_conns = ingress_max_connections(e, l->services.item);
-		port->routed = store_routing_kind(store, port->service) != NULL;
-		str_set(&port->refusal, port->routed ? INGRESS_TOO_OLD : NULL);
 	}
 }
 
