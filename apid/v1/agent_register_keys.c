@@ -12,7 +12,6 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/entries/config_names.h"
-#include "common/model/service_ports.h"
 #include "common/schema/walk.h"
 #include "common/types/rpc.h"
 
@@ -264,69 +263,6 @@ is_newer(const struct json *k, const char *in)
 	return false;
 }
 
-/* The one port that a list of them comes to, as it was written; or NULL. */
-static const char *
-only_port(const struct json *ports)
-{
-	const struct json	*k, *port;
-	const char		*only = NULL;
-
-	if (ports->type != JSON_ARRAY)
-		return NULL;
-	for (k = ports->child; k != NULL; k = k->next) {
-		port = member(k, "Port");
-		if (port == NULL || port->type != JSON_NUMBER ||
-		    (only != NULL && strcmp(only, port->str) != 0))
-			return NULL;
-		only = port->str;
-	}
-	return only;
-}
-
-static bool
-ports_are_valid(const struct json *list)
-{
-	struct service_port_vec	ports = { 0 };
-	char			err[128];
-	bool			valid = true;
-
-	for (list = list->child; list != NULL && valid; list = list->next)
-		valid = ports.n < SERVICE_PORTS_MAX && schema_json_decode(
-		    &service_port_schema, list, SJ_STRICT | SJ_FOLD,
-		    VEC_ADD(&ports), err, sizeof(err), NULL) == 0;
-	valid = valid && service_ports_fault(0, &ports) == NULL;
-	value_clear(K_LIST, &service_port_schema, &ports);
-	return valid;
-}
-
-/*
- * An invalid list with a single port number becomes the service's Port, because
- * version 0.5 accepted it.  Any other list stays.  Takes and returns the member
- * Port, or NULL.
- */
-static struct json *
-port_of_ports(struct json *port, struct json *ports)
-{
-	const char	*only = only_port(ports);
-	char		*number;
-
-	if (only == NULL || (port != NULL && port->type == JSON_NUMBER &&
-	    strcmp(port->str, "0") != 0 && strcmp(port->str, only) != 0) ||
-	    ports_are_valid(ports))
-		return port;
-	number = xstrdup(only);
-	json_free(ports->child);	/* an empty list is dropped */
-	ports->child = ports->last = NULL;
-	if (port == NULL) {
-		port = ports;
-		json_set_key(port, "Port");
-	}
-	port->type = JSON_NUMBER;
-	json_set_str(port, number);
-	free(number);
-	return port;
-}
-
 /* In the catalog, Consul ignores unknown keys of a check's definition. */
 static bool
 is_unknown(const struct json *k, const char *in)
@@ -390,13 +326,8 @@ move_thresholds(struct json *check)
 static void
 newer_below(struct json *tree, const char *in)
 {
-	struct json	*k, *port = member(tree, "Port");
+	struct json	*k;
 
-	/* A key may be there twice. */
-	for (k = tree->type == JSON_OBJECT ? tree->child : NULL; k != NULL;
-	    k = k->next)
-		if (is_key(k->key, "Ports"))
-			port = port_of_ports(port, k);
 	move_thresholds(tree);
 	drop(tree, in, in != NULL && strcasecmp(in, "Definition") == 0 ?
 	    is_unknown : is_newer);

@@ -180,40 +180,6 @@ START_TEST(keys_of_newer_clients_go_where_they_mean_nothing)
 }
 END_TEST
 
-START_TEST(one_port_in_a_list_is_the_port)
-{
-	static const struct { const char *text, *port; } v[] = {
-		{ "{\"Ports\":[{\"Name\":\"a\",\"Port\":80}]}", "80" },
-		{ "{\"Port\":0,\"ports\":[{\"port\":80}]}", "80" },
-		{ "{\"Port\":80,\"Ports\":[{\"Port\":80}]}", "80" },
-		{ "{\"Port\":80,\"Ports\":[]}", "80" },
-		/* A valid list stays, and the others are refused later. */
-		{ "{\"Ports\":[{\"Name\":\"a\",\"Port\":80,"
-		    "\"Default\":true}]}", NULL },
-		{ "{\"Ports\":[{\"Port\":80},{\"Port\":81}]}", NULL },
-		{ "{\"Port\":81,\"Ports\":[{\"Port\":80}]}", NULL },
-		{ "{\"Ports\":[{\"Name\":\"a\"}]}", NULL },
-		{ "{\"Ports\":[80]}", NULL },
-	};
-	struct json	*j;
-	size_t		 i;
-
-	for (i = 0; i < NELEM(v); i++) {
-		j = parse(v[i].text);
-		spelling_newer(j);
-		if (v[i].port == NULL)
-			ck_assert_ptr_nonnull(json_get(j, "Ports"));
-		else {
-			ck_assert_str_eq(json_get(j, "Port")->str, v[i].port);
-			ck_assert_ptr_null(json_get(j, "Port")->child);
-			ck_assert_ptr_null(json_get(j, "Ports"));
-			ck_assert_ptr_null(json_get(j, "ports"));
-		}
-		json_free(j);
-	}
-}
-END_TEST
-
 int
 main(void)
 {
@@ -224,7 +190,6 @@ main(void)
 	tcase_add_loop_test(tc, check_inside_a_service_has_a_checkid, 0,
 	    (int)NELEM(services));
 	tcase_add_test(tc, keys_of_newer_clients_go_where_they_mean_nothing);
-	tcase_add_test(tc, one_port_in_a_list_is_the_port);
 	tcase_add_test(tc, script_args_become_what_the_schema_knows);
 	tcase_add_test(tc, durations_of_checks_are_texts_or_any_numbers);
 	tcase_add_test(tc, what_a_check_is_asked_through_is_not_taken);
