@@ -184,31 +184,6 @@ apply_source(struct input *in, const struct source *src)
 
 /* ---- all of them ---- */
 
-/*
- * Before 0.8, -grpc-tls-port set ports.grpc, which Nomad reads and on which
- * connect.sidecar_api listens.  It still does, unless a server has a plain port
- * for gRPC alone.  A port that is set here never serves gRPC without TLS.
- */
-static void
-grpc_tls_flag_for_sidecars(const struct flags *f, struct values *v,
-    struct problems *p)
-{
-	const struct flag_value *last = NULL;
-
-	for (size_t i = 0; i < f->nval; i++)
-		if (f->val[i].key == KEY_PORT_GRPC ||
-		    f->val[i].key == KEY_PORT_GRPC_TLS)
-			last = &f->val[i];
-	if (last == NULL || last->key != KEY_PORT_GRPC_TLS || p->line.n > 0)
-		return;
-	/* -hcl takes precedence over the options. */
-	if (strncmp(str_or(v_where(v, KEY_PORT_GRPC), ""), "-hcl", 4) == 0)
-		return;
-	if (!v_bool(v, KEY_SERVER) || v_bool(v, KEY_SIDECAR_API) ||
-	    v_num(v, KEY_PORT_GRPC) <= 0)
-		values_text(v, KEY_PORT_GRPC, last->text, GRPC_TLS_FLAG, p);
-}
-
 static void
 apply_all(struct input *in)
 {
@@ -226,7 +201,6 @@ apply_all(struct input *in)
 	}
 	for (size_t i = 0; i < in->texts.n; i++)
 		apply_source(in, &in->texts.item[i]);
-	grpc_tls_flag_for_sidecars(f, v, p);
 	if (!f->dev)
 		image_data_dir(v, &in->config->warnings, p);
 }
