@@ -119,5 +119,4 @@ part_long-rolling() {
 	done
 }
 
-part_long-previous() { step tests-of-previous tests/of-release "$BUILD" previous; }
-part_long-earlier() { step tests-of-earlier tests/of-release "$BUILD" earlier; }
+part_long-previous() { step tests-of-previous tests/of-release "$BUILD"; }
