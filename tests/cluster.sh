@@ -1,9 +1,10 @@
 # A cluster as people run it, and the faults that it has to survive.  Sourced by
-# bash, after tests/lib.sh.  docs/internals/testing.md lists the functions.
+# bash, after tests/lib.sh.
 #
 # node1 to node3 are servers that were made with -secure.  node4 and node5 are
 # clients that joined with tickets, and run proxyd, dockd and external checks.
-# Raft and gossip have their default timeouts.
+# Raft and gossip have their default timeouts, but a new server gets its vote after
+# one second.  A function that needs a server asks node1, or its optional last NODE.
 
 need nft nftables
 

@@ -303,6 +303,7 @@ agent() {
 	    --config-file "$d/consul.json" -run-dir "$d/run" -log-file "$d/log/" \
 	    "$@" >>"$d/discod.out" 2>&1 || { fail "$n: discod starts"; cat "$d/discod.out" | sed 's/^/#   /'; return 1; }
 }
+# server NODE ARGS...: the only server.  client NODE ARGS...: a client that joins node1.
 server() { local n=$1; shift; agent "$n" -server -bootstrap-expect=1 "$@"; }
 client() { local n=$1; shift; agent "$n" -join node1 "$@"; }
 
@@ -344,6 +345,7 @@ run_on() {
 
 # ---- asking ----
 
+# ctl NODE ARGS..., digq NODE ARGS...: runs discoctl or dig against the host's agent.
 ctl() { local n=$1; shift; on "$n" "$BIN/discoctl" "$@"; }
 digq() { local n=$1; shift; on "$n" dig +time=10 +tries=1 @127.0.0.1 -p 8600 "$@"; }
 # index_of NODE PATH: the index that a read is answered with.
@@ -389,13 +391,15 @@ is() {
 	fi
 	[ "$got" = "$want" ] || { echo "'$got', not '$want': $*"; return 1; }
 }
-like() { # JQ-EXPRESSION COMMAND...
+# like EXPRESSION COMMAND...: is the jq expression true for the output?
+like() {
 	local want=$1 got
 	shift
 	got=$("$@")
 	jq -e "$want" <<<"$got" >/dev/null || { echo "$got: not $want"; return 1; }
 }
-says() { # TEXT COMMAND...
+# says TEXT COMMAND...: does the output or the error output contain the text?
+says() {
 	local want=$1 got
 	shift
 	got=$("$@" 2>&1)

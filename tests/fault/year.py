@@ -5,6 +5,8 @@ No agent restarts unless an event asks for it, so whatever a daemon fails to ren
 stays visible.  After each step of the clocks, allowed traffic must flow between all hosts that
 can reach each other, and denied traffic must not.  At the end, equal bursts of jobs run.  After
 each, the Raft logs must become quiet, and no level of memory or storage may rise every time.
+A step looks like a suspended machine, so the test waits for traffic to resume.  It does not
+notice a short outage.
 """
 import os
 import random
