@@ -80,7 +80,8 @@ def check_surface():
               "tests/net/store/model_requests.py (add a line for each that follows)",
               sorted(real - known))
     told.told(known <= real, "KINDS names only routes and methods that exist", sorted(known - real))
-    verbs = re.search(r"verbs\[V_MAX\] = \{(.*?)\}", source("catalogd/server/store/store_txn.c"), re.S)
+    verbs = re.search(r"verbs\[V_MAX\] = \{(.*?)\}",
+                      source("catalogd/server/store/store_txn.c"), re.S)
     told.told(set(re.findall(r'"(.*?)"', verbs[1])) == set(VERBS["KV"]),
               "every transaction verb is in VERBS of tests/net/store/model.py")
 
