@@ -203,19 +203,24 @@ has_field(const struct schema *s, const char *key)
 	return false;
 }
 
+/* Returns true if an object, or one in a list, has a field of the schema. */
+static bool
+has_member_of(const struct schema *s, const struct json *j)
+{
+	for (const struct json *m = j->child; m != NULL; m = m->next)
+		if (m->key != NULL ? has_field(s, m->key) : has_member_of(s, m))
+			return true;
+	return false;
+}
+
 /* Returns true for a key that a service has, and an agent's file does not. */
 static bool
 is_service_key(const struct json *j)
 {
-	if (config_key_is(j->key, "Connect")) {
-		for (const struct json *m = j->child; m != NULL; m = m->next)
-			if (m->key != NULL &&
-			    has_field(&service_connect_schema, m->key))
-				return true;
-		return false;
-	}
+	if (config_key_is(j->key, "Connect"))
+		return has_member_of(&service_connect_schema, j);
 	if (config_key_is(j->key, "Ports"))
-		return j->type == JSON_ARRAY && !j->truth;
+		return has_member_of(&service_port_schema, j);
 	return !config_key_is(j->key, "TaggedAddresses") &&
 	    !config_key_is(j->key, "Locality") &&
 	    has_field(&service_def_schema, j->key);
