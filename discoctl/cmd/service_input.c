@@ -29,6 +29,7 @@ struct input {
 	struct check_def_vec	*checks;	/* NULL for a deregistration */
 	const char		*path;		/* the file that is being read */
 	bool			 unused;	/* Something was skipped. */
+	bool			 none;		/* A list of services is empty. */
 };
 
 static void
@@ -110,6 +111,7 @@ read_services(struct input *in, struct json *j)
 		    "services: expected a list of objects, such as [{...}]", in);
 		return -1;
 	}
+	in->none |= j->child == NULL;
 	for (struct json *s = j->child; s != NULL; s = s->next) {
 		xasprintf(&name, "%s[%zu]", j->key, i++);
 		if (read_service(in, s, name) == -1)
@@ -423,7 +425,8 @@ service_input_read(char *const *paths, int n, struct service_def_vec *services,
 		if ((is_directory(paths[i]) ? read_directory(&in, paths[i]) :
 		    read_file(&in, paths[i])) == -1)
 			return -1;
-	if (!in.unused || services->n > 0 || (checks != NULL && checks->n > 0))
+	if (!in.unused || in.none || services->n > 0 ||
+	    (checks != NULL && checks->n > 0))
 		return 0;
 	fprintf(stderr, "Error: nothing was %sregistered, because no file "
 	    "defines a service\n", checks != NULL ? "" : "de");
