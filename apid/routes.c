@@ -405,13 +405,24 @@ settle_params(struct request *r)
 	return true;
 }
 
+/* A registration accepts any ID, so its removal must do so too. */
+static bool
+allows_unprintable(const struct request *r)
+{
+	const struct route	*t = route_find(r->apid, r->path);
+
+	return r->apid->http.unprintable || (t != NULL &&
+	    (t->fn == ep_agent_deregister_service ||
+	    t->fn == ep_agent_deregister_check));
+}
+
 /* Replies to a path that no route has to see; false: go on. */
 static bool
 reply_early(struct request *r)
 {
 	if (strcmp(r->path, "*") == 0 && r->method == M_OTHER)
 		reply_empty(r, 200);
-	else if (!r->apid->http.unprintable && !utf8_printable(r->path))
+	else if (!utf8_printable(r->path) && !allows_unprintable(r))
 		reply_empty(r, 400);
 	else
 		return (r->method & M_WRITES) == 0 && !path_has_key(r->path) &&
