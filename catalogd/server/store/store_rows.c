@@ -14,6 +14,7 @@
 #include "catalogd/server/store/store_virtual_i.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
+#include "common/types/departure.h"
 #include "common/types/names.h"
 
 /* Frees the contents of a row, unless they belong to another store. */
@@ -455,6 +456,14 @@ changes_check(struct changes *ch, const struct check_row *c)
 	changes_row(ch, row);
 }
 
+/* A reverse lookup can omit a stopped node, so it must notice that mark. */
+static void
+touch_if_stopped(const struct check_row *c, struct changes *ch)
+{
+	if (c->service == NULL && str_equal(c->c.output, SERF_STOPPED))
+		terms_touch(&c->node->terms, WATCH_TERM_ROWS, ch);
+}
+
 static void
 check_touch(struct store *s, uint64_t index, struct check_row *c,
     struct changes *ch)
@@ -465,6 +474,7 @@ check_touch(struct store *s, uint64_t index, struct check_row *c,
 	changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 	changes_add(ch, WATCH_NODE_CHECKS, c->node->n.node);
 	terms_touch(&c->node->terms, WATCH_TERM_HEALTH, ch);
+	touch_if_stopped(c, ch);
 	if (c->service != NULL) {
 		service_touch(c->service, index, ch);
 		changes_add(ch, WATCH_SERVICE_CHECKS, c->service->set->name);
@@ -522,6 +532,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 			check_touch(s, index, c, ch);
 		changes_check(ch, c);
 		changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
+		touch_if_stopped(c, ch);
 		RB_REMOVE(check_group, group_of(c), c);
 		follower_unlink(c);
 		use_check(s, c, USE_RELEASE);
