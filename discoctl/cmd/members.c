@@ -6,14 +6,22 @@
 #include <unistd.h>
 
 #include "common/codec/regex.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/net/ev.h"
 #include "common/response/consul_version.h"
+#include "common/types/departure.h"
+#include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/socket.h"
+
+#define READ_NS		(2 * NS_PER_S)	/* force-leave also runs in outages */
+#define REMOVAL_NS	(10 * NS_PER_S)	/* for the removal of a stopped node */
+#define POLL_US		200000
 
 enum view { VIEW_BRIEF, VIEW_TAGS, VIEW_AGENTS };
 
@@ -324,6 +332,58 @@ send_force_leave(struct ctl *c, const char *path)
 	return rc;
 }
 
+static bool
+is_overdue(void *end_ns)
+{
+	return ev_hrtime() > *(const uint64_t *)end_ns;
+}
+
+/* Returns false if it cannot find out.  The name is escaped for a URL. */
+static bool
+is_stopped(struct ctl *c, const char *name)
+{
+	struct answer	 checks;
+	uint64_t	 end_ns = ev_hrtime() + READ_NS;
+	char		*path;
+	bool		 stopped = false;
+
+	xasprintf(&path, "/v1/health/node/%s?stale", name);
+	c->target.abandoned = is_overdue;
+	c->target.arg = &end_ns;
+	(void)request(c, "GET", path, NULL, NULL, &checks);
+	c->target.abandoned = NULL;
+	c->target.arg = NULL;
+	for (const struct json *j = first_of(checks.json); j != NULL;
+	    j = j->next)
+		stopped |= str_equal(text_of(j, "CheckID"), SERF_HEALTH) &&
+		    str_equal(text_of(j, "Output"), SERF_STOPPED);
+	answer_free(&checks);
+	free(path);
+	return stopped;
+}
+
+/*
+ * The agent's response covers only gossip, but the leader removes a stopped
+ * client.  Returns 0, or -1 after printing the error.
+ */
+static int
+await_removal(struct ctl *c, const char *name)
+{
+	const uint64_t	end_ns = ev_hrtime() + REMOVAL_NS;
+
+	while (is_stopped(c, name)) {
+		if (ev_hrtime() > end_ns) {
+			fprintf(stderr, "The node stays in the catalog as "
+			    "stopped. Its removal needs a leader, and "
+			    "operator:write; run the command as root on a "
+			    "server.\n");
+			return -1;
+		}
+		usleep(POLL_US);
+	}
+	return 0;
+}
+
 int
 cmd_force_leave(struct ctl *c, int argc, char **argv)
 {
@@ -351,7 +411,8 @@ cmd_force_leave(struct ctl *c, int argc, char **argv)
 	    prune ? "?prune" : "");
 	if (wan)
 		add_param(&path, "wan", "1");
-	rc = send_force_leave(c, path);
+	if ((rc = send_force_leave(c, path)) == 0 && !wan)
+		rc = await_removal(c, name);
 	free(path);
 	free(name);
 	return rc == -1 ? 1 : 0;
