@@ -13,7 +13,7 @@
 #define SPARE_HOSTS	256	/* in the table, beyond one for each member */
 #define ROUNDS_MAX	REACH_OPEN_MAX
 #define WITNESS_TRY	(REACH_TRIES - 1)	/* and each later one */
-/* A host that has never answered gets both ports tried, with a backoff. */
+/* A host that has never answered gets these at its gossip port, with backoff. */
 #define FIRST_TRIES	2
 #define FIRST_WAIT_MS	250
 #define FIRST_GAP_MS	1000ULL
@@ -114,7 +114,8 @@ probe_begin(struct reach *r, struct reach_host *h, bool at_service,
 	const struct reach_target	*t = &h->target;
 	struct probe			*p = probe_find_unused(r, now);
 
-	at_service = at_service && t->service_port != 0 &&
+	/* A host that cannot be lost is no reason to disturb its service. */
+	at_service = at_service && h->known && t->service_port != 0 &&
 	    reach_rules_allow(&r->rules, &t->service);
 	if (p == NULL || !r->ops.begin((unsigned)(p - r->probe),
 	    at_service ? &t->service : &t->host, at_service ? t->service_port :
@@ -348,8 +349,7 @@ reach_answered(struct reach *r, unsigned id, uint64_t now)
 	if (p->at_service)
 		h->keeps_service = IN6_ARE_ADDR_EQUAL(&h->target.service,
 		    &h->target.host);
-	/* Behind a closed gossip port, silence says nothing about the host. */
-	h->known = h->known || !p->at_service;
+	h->known = true;
 	end_probes_of(r, h);
 	set_lost(r, h, false);
 	round_end(r, h);

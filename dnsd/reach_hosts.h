@@ -16,7 +16,7 @@ struct reach_host {
 	uint64_t		 due_ms;	/* No round begins earlier. */
 	struct reach_target	 target;
 	bool			 barred;	/* by the rules */
-	bool			 known;		/* It has answered once. */
+	bool			 known;		/* Its gossip port has answered. */
 	bool			 lost;
 	bool			 in_round;
 	bool			 witnessed;	/* before the round's last try */

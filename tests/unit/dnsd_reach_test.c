@@ -70,6 +70,8 @@ observe_probe(unsigned k, uint16_t port)
 	require(w.pool.allow_targets.n == 0 || k < 4, "a forbidden target");
 	require(port == SERVICE_PORT ||
 	    port == (k == ODD_HOST ? ODD_PORT : GOSSIP_PORT), "a wrong port");
+	require(port != SERVICE_PORT || h->answered,
+	    "a probe of the service of a host that cannot be lost");
 	require(w.asked_ms != 0 && w.now - w.asked_ms < 6000,
 	    "a probe without a query");
 	h->paid_ms = (h->paid_ms > w.now ? h->paid_ms : w.now) + share_ms;
@@ -311,7 +313,7 @@ START_TEST(a_retired_service_behind_a_closed_gossip_port_removes_nothing)
 	world_start(30, 4);
 	w.host[2].drops[0] = true;
 	run_for(MINUTE_MS);
-	ck_assert(w.host[2].answered);
+	ck_assert_uint_lt(w.host[2].probes, 20);
 	w.host[2].drops[1] = true;
 	run_for(MINUTE_MS);
 	ck_assert_uint_eq(w.verdicts, 0);
