@@ -66,7 +66,8 @@ list_peers(struct catalogd *c, struct dns_peers *out)
 
 		witnesses += witness;
 		out->members += p->status != MEMBER_LEFT;
-		if (p->status != MEMBER_LEFT &&
+		/* The port of a dead agent says nothing about its address. */
+		if (p->status == MEMBER_ALIVE &&
 		    (witness || p->server_role || p->gossip_port != out->port))
 			list_peer(out, p, witness);
 		p = RB_NEXT(peers, &c->lan.peers, p);
