@@ -40,6 +40,8 @@
  * "nc -l" replaces its listener after each connection, so they would never end.
  */
 #define NEEDLESS_MAX	2
+/* Each attempt to watch a container with a firewall can add a line to its log. */
+#define DECLINED_MAX	3
 
 /* These apply to checks whose status was restored from the disk. */
 #define STAGGER_MS	2	/* Many of them can share one listen queue. */
@@ -74,6 +76,7 @@ struct check {
 	struct hurry		 hurry;
 	struct listener_watch	*watch;		/* or NULL */
 	struct netns_watch	*probed;	/* or NULL */
+	unsigned		 declined;	/* such watches, in a row */
 };
 RB_HEAD(check_tree, check);
 
@@ -310,8 +313,9 @@ on_dialed(const struct msg_check *def, uint16_t port, int fd, bool at_once,
 		return;
 	if (listeners_watch(cs->listeners, &c->watch, fd, c))
 		netns_ports_unwatch(cs->netns_ports, &c->probed);
-	else
-		netns_ports_watch(cs->netns_ports, &c->probed, fd, at_once, c);
+	else if (c->declined < DECLINED_MAX)
+		c->declined = netns_ports_watch(cs->netns_ports, &c->probed, fd,
+		    at_once, c) ? 0 : c->declined + 1;
 }
 
 static enum fast_result

@@ -22,7 +22,6 @@ struct netns_watch {
 	struct sockaddr_storage		  peer;
 	unsigned			  failed, silent;	/* in a row */
 	bool				  behind_dnat;
-	bool				  silence_counts;
 };
 TAILQ_HEAD(watch_queue, netns_watch);
 
@@ -53,12 +52,12 @@ refuses_port_zero(struct netns_ports *all, struct sockaddr_storage to)
 /*
  * A port is silent if its namespace is gone, but also if its accept queue is
  * full, and a busy instance must stay in DNS.  A namespace that exists refuses
- * port 0.  Behind DNAT or a firewall, the two cases look alike.
+ * port 0.  Behind DNAT, the two cases look alike.
  */
 static bool
 may_be_busy(struct netns_ports *all, const struct netns_watch *w)
 {
-	return !w->silence_counts || refuses_port_zero(all, w->peer);
+	return w->behind_dnat || refuses_port_zero(all, w->peer);
 }
 
 static enum finding
@@ -158,34 +157,37 @@ describe_peer(int fd, struct netns_watch *w)
 	return true;
 }
 
-void
+bool
 netns_ports_watch(struct netns_ports *all, struct netns_watch **watch, int fd,
     bool at_once, void *arg)
 {
 	struct netns_watch next = { .owner = watch, .arg = arg }, *w = *watch;
 
 	if (!describe_peer(fd, &next))
-		return;
+		return true;
 	/*
 	 * A connection can be late because the container has just returned.  If
 	 * probes still fail, the peer is too far away for them.
 	 */
 	if (w != NULL && addr_equal_ip(&w->peer, &next.peer) &&
 	    addr_port(&w->peer) == addr_port(&next.peer) &&
-	    (at_once || w->failed == 0 || (may_dial(all->allow, &w->peer) &&
+	    (at_once || w->failed + w->silent == 0 ||
+	    (may_dial(all->allow, &w->peer) &&
 	    send_probe(all, &w->peer) == TCP_PROBE_OPEN))) {
 		w->failed = w->silent = 0;
-		return;
+		return true;
 	}
 	netns_ports_unwatch(all, watch);
 	if (!at_once)
-		return;
+		return true;
+	if (!next.behind_dnat && !refuses_port_zero(all, next.peer))
+		return false;
 	if (TAILQ_EMPTY(&all->watches))
 		ev_timer_set(all->tick, TICK_MS);
 	w = *watch = xcalloc(1, sizeof(*w));
 	*w = next;
-	w->silence_counts = !w->behind_dnat && refuses_port_zero(all, w->peer);
 	TAILQ_INSERT_TAIL(&all->watches, w, entry);
+	return true;
 }
 
 void

@@ -32,8 +32,11 @@ void netns_ports_free(struct netns_ports *);
  *
  * *watch starts as NULL, and must stay at its address.  It becomes NULL again
  * when probes are no longer allowed, or no longer useful.
+ *
+ * Returns false, and begins no watch, if the peer does not refuse port 0 at once.
+ * It is then another host, or has a firewall, which may ban a frequent caller.
  */
-void netns_ports_watch(struct netns_ports *, struct netns_watch **watch,
+bool netns_ports_watch(struct netns_ports *, struct netns_watch **watch,
     int fd, bool at_once, void *arg);
 /* Frees *watch, if there is one, and sets it to NULL. */
 void netns_ports_unwatch(struct netns_ports *, struct netns_watch **watch);

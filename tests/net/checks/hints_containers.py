@@ -49,13 +49,17 @@ def await_syns(what: str, port: int, count: int, node: Node = HOST) -> None:
     expect(what, lambda: syns(port, node) >= before + count)
 
 
+def run_once(name: str, node: Node = HOST) -> None:
+    for options in (["-enable"], ["-disable", f"-wait={HANGS_S}s"]):
+        shell("check", f"{node}: maint {options[0]} of {name}", "ctl", node, "maint", "-restart",
+              f"-service={name}", *options)
+
+
 def register(name: str, target: str, node: Node = HOST, checks: int = 1) -> None:
     check = {"HTTP": f"http://{target}/", "Interval": "9999h", "Timeout": "1h"}
     node.put("agent/service/register", "", {"ID": f"{name}-spare", "Name": name, "Address": SPARE})
     node.put("agent/service/register", "", {"Name": name, "Checks": [check] * checks})
-    for options in (["-enable"], ["-disable", f"-wait={HANGS_S}s"]):
-        shell("check", f"{node}: maint {options[0]} of {name}", "ctl", node, "maint", "-restart",
-              f"-service={name}", *options)
+    run_once(name, node)
     expect(f"{name} is in DNS", lambda: is_listed(name, node))
 
 
@@ -104,6 +108,36 @@ def a_distant_host_is_not_probed() -> None:
     expect("but not one that has answered late", lambda: syns(8008) == before)
 
 
+def probes_end_at_a_host_that_only_seemed_near() -> None:
+    """A connection seems immediate if checkd is preempted.  The later ones are not."""
+    box = box_of(HOST)
+    Application(box, 9008)
+    register("mistaken", f"{HOST.address}:9008")
+    box.inside(subprocess.check_call, [
+        "nft", "add set ip far seen { typeof tcp sequence; flags dynamic; };"
+        "add rule ip far in tcp dport 9008 tcp flags syn tcp sequence != @seen"
+        " add @seen { tcp sequence } drop"])
+    await_syns("the port gets probes, which are silent", 9008, 3)
+    run_once("mistaken")
+    before = syns(9008)
+    await_syns("other ports are probed", 8004, 5)
+    expect("but no longer that one", lambda: syns(9008) == before)
+
+
+def a_container_with_a_firewall_is_not_probed() -> None:
+    """Its firewall may limit the rate of connections, and so make the check fail."""
+    box = box_of(HOST)
+    box.inside(subprocess.check_call, ["nft", "add rule ip far in tcp dport 0 drop"])
+    app, before = Application(box, 8009), syns(0)
+    register("firewall", f"{BOX}:8009")
+    for _ in range(4):
+        run_once("firewall")
+    await_syns("other ports are probed", 8004, 5)
+    expect("but not one behind a firewall", lambda: syns(8009) == app.requests)
+    expect("whose log gets three lines", lambda: syns(0) == before + 3)
+    box.inside(subprocess.check_call, ["nft", "delete table ip far"])
+
+
 def a_busy_instance_stays(name: str, host: str, port: int) -> None:
     app = Application(box_of(HOST), port)
     register(name, f"{host}:{port}")
@@ -121,10 +155,6 @@ def a_busy_instance_stays(name: str, host: str, port: int) -> None:
 def busy_instances_stay() -> None:
     a_busy_instance_stays("busy", BOX, 8006)
     a_busy_instance_stays("busy-dnat", HOST.address, 9006)
-    box = box_of(HOST)
-    box.inside(subprocess.check_call, ["nft", "add rule ip far in tcp dport 0 drop"])
-    a_busy_instance_stays("busy-firewall", BOX, 8009)
-    box.inside(subprocess.check_call, ["nft", "delete table ip far"])
 
 
 def the_namespace_vanishes() -> None:
@@ -172,6 +202,8 @@ def forbidden_targets_are_left_alone() -> None:
 processes_die()
 probes_are_invisible()
 a_distant_host_is_not_probed()
+probes_end_at_a_host_that_only_seemed_near()
+a_container_with_a_firewall_is_not_probed()
 busy_instances_stay()
 the_key_decides()
 probes_are_limited()
