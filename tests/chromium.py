@@ -82,6 +82,9 @@ class Browser:
         """Returns when the new page has loaded, which location.reload() does not."""
         call("POST", self.at + "/refresh", {})
 
+    def back(self):
+        call("POST", self.at + "/back", {})
+
     def js(self, code, *args):
         return call("POST", self.at + "/execute/sync", {"script": code, "args": list(args)})
 

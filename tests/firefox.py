@@ -58,6 +58,9 @@ class Browser:
     def go(self, where, base=BASE):
         self.call("WebDriver:Navigate", url=base + where)
 
+    def back(self):
+        self.call("WebDriver:Back")
+
     def js(self, code, *args):
         script = "return (async function () {" + code + "\n}).apply(null, arguments)"
         return self.call("WebDriver:ExecuteScript", script=script, args=args)["value"]

@@ -34,6 +34,7 @@ const VIEWS = new Map(SECTIONS.flatMap(([, views]) => views.map(([address, , vie
 const ALIASES = new Map([["", "now"], ["overview", "now"], ["acls", "tokens"]]);
 
 const TYPING_MS = 1000;		/* between two keys of one text */
+const VISIT_PREFIX = "disco-visit:";
 
 const main = document.getElementById("main");
 const menu = document.getElementById("menu");
@@ -41,8 +42,11 @@ const said = document.getElementById("said");
 let leave = null;		/* ends what the view follows */
 let viewTitle = "";
 let typed = -Infinity;		/* when the last key was pressed, if it was a character */
-/* Marks the entries of the browser's history since the last sign-out.  It survives a reload in them. */
-let visit = history.state?.visit ?? Math.random();
+/*
+ * Marks the entries of the browser's history since the last sign-out.  It survives a reload in them.
+ * Back can also load an earlier instance of the page, which learns of a sign-out from the window's name.
+ */
+let visit = window.name.startsWith(VISIT_PREFIX) ? window.name : history.state?.visit ?? Math.random();
 
 /* "#/services/web?status=critical": its parts, decoded, and its parameters. */
 function place() {
@@ -82,7 +86,7 @@ function markEntry() {
 }
 
 addEventListener("signout", () => {
-	visit = Math.random();
+	visit = window.name = VISIT_PREFIX + Math.random();
 	history.replaceState({ visit }, "", "#/");
 });
 

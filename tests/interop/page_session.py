@@ -97,6 +97,17 @@ def neutral_page():
               "a response that arrives after the sign-out is dropped", body())
 
 
+def earlier_load():
+    go("search?filter=payroll")
+    b.go("/ui/", BASE)
+    use_token(MANAGER, "Master")
+    sign_out()
+    b.back()
+    token_named("No token")
+    told.told("payroll" not in everything(), "Back shows no name from an earlier load of the page")
+    use_token(MANAGER, "Master")
+
+
 def other_tokens():
     reader, writer = new_token("reader", READ), new_token("writer", WRITE)
     api("PUT", "kv/note", "stored")
@@ -281,6 +292,7 @@ try:
     token_named("No token")
     undo()
     repeated_writes()
+    earlier_load()
     if not IN_FIREFOX:
         refused_writes()
         neutral_page()
