@@ -32,7 +32,7 @@
 	RAFT_INDEX(F, T)
 SCHEMA_DECLARE(ca_root, CA_ROOT)
 
-/* Config is the provider's own: catalogd/server/ca_options.h. */
+/* Config is the provider's own: catalogd/server/signer/ca_options.h. */
 #define CA_CONFIG(F, T)							\
 	F(T, STR, , cluster, "ClusterID", S_NOJSON, NULL)		\
 	F(T, STR, , provider, "Provider", 0, NULL)			\
