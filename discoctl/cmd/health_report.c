@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/model/check_kind.h"
 #include "common/types/departure.h"
+#include "common/types/errors.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/health_report.h"
 #include "discoctl/lib/departed.h"
@@ -56,6 +57,14 @@ path_of(const struct survey *s, const char *start, const char *name)
 	return path;
 }
 
+/* Returns true if a retry would fail too. */
+static bool
+is_refusal(const struct answer *response)
+{
+	return response->status >= 400 && response->status < 500 &&
+	    response->status != 429;
+}
+
 /*
  * Returns a copy of the response, whose content the report owns.  After a
  * failure, all responses are empty.  It frees the path.
@@ -70,8 +79,7 @@ get(struct survey *s, char *path)
 		(void)(what != NULL ? request : request_any)(s->ctl, "GET",
 		    path, NULL, what, &response);
 		s->failed = response.json == NULL;
-		s->report->refused = response.status >= 400 &&
-		    response.status < 500 && response.status != 429;
+		s->report->refused = is_refusal(&response);
 		if (s->failed && response.status == 200 && what != NULL) {
 			say_what(what);
 			fprintf(stderr, "the response is not JSON\n");
@@ -101,25 +109,37 @@ get_watched(struct survey *s, char *path)
 	return response;
 }
 
+/* Consul has no history, and an agent or a proxy may block the route. */
+static bool
+lacks_history(const struct answer *response)
+{
+	return is_refusal(response) || err_is_unimplemented(response->body);
+}
+
 /*
- * Returns rows of the history, which the report owns.  Consul has none, so a
- * failure only gives NULL.  Either parameter's value may be NULL.
+ * Returns rows of the history, which the report owns, or NULL.  Either
+ * parameter's value may be NULL.  The verdict depends on the rows that a filter
+ * selects, so an outage must not make those look empty.
  */
 static const struct json *
 read_history(struct survey *s, const char *filter, const char *since)
 {
 	struct answer history = { 0 };
-	char *path = path_of(s, "/v1/disco/history", "");
+	char *path;
 
+	if (s->failed)
+		return NULL;
+	path = path_of(s, "/v1/disco/history", "");
 	if (s->request->query.service != NULL)
 		add_param(&path, "service", s->request->query.service);
 	if (filter != NULL)
 		add_param(&path, "filter", filter);
 	if (since != NULL)
 		add_param(&path, "since", since);
-	if (!s->failed &&
-	    request(s->ctl, "GET", path, NULL, NULL, &history) == 0)
-		*(struct answer *)VEC_ADD(&s->report->responses) = history;
+	(void)request_any(s->ctl, "GET", path, NULL, NULL, &history);
+	*(struct answer *)VEC_ADD(&s->report->responses) = history;
+	if (history.json == NULL && filter != NULL && !lacks_history(&history))
+		return get(s, path).json;
 	free(path);
 	return history.json;
 }
