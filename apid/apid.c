@@ -151,6 +151,7 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 	if (m->type == IMSG_SERVER_ACLS) {
 		a->server_acls |= (m->id & SERVER_ACLS_ENABLED) != 0;
 		a->servers_deny = (m->id & SERVER_ACLS_DENY_MESH) != 0;
+		a->follows_deny = (m->id & SERVER_ACLS_DENY_REQUESTS) != 0;
 		same_forget(a);
 	}
 	if (m->type == IMSG_METRICS)

@@ -47,6 +47,7 @@ struct apid {
 
 	bool			 server_acls;	/* see IMSG_SERVER_ACLS */
 	bool			 servers_deny;	/* the same, for the mesh */
+	bool			 follows_deny;	/* the same, for requests */
 	struct strs		 own_names;	/* of this host, for csrf.h */
 	const struct route	*routes;	/* see route.h */
 	size_t			 nroutes;

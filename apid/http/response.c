@@ -206,7 +206,8 @@ put_headers(const struct request *r, struct MHD_Response *resp)
 		    extra->item[i].val);
 	if (r->route != NULL && r->apid->http.acl)
 		MHD_add_response_header(resp, "X-Consul-Default-ACL-Policy",
-		    r->apid->http.acl_default_allow ? "allow" : "deny");
+		    r->apid->http.acl_default_allow && !r->apid->follows_deny ?
+		    "allow" : "deny");
 	else if (r->route != NULL && r->method == M_GET &&
 	    client_shows_errors(r))
 		MHD_add_response_header(resp, "X-Disco-ACLs",

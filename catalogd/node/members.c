@@ -69,7 +69,9 @@ catalogd_send_server_acls(struct catalogd *c)
 {
 	ipc_send(child_link(c->child, PROC_APID), IMSG_SERVER_ACLS,
 	    (c->lan.server_acls ? SERVER_ACLS_ENABLED : 0) |
-	    (servers_policy_denies_mesh(c) ? SERVER_ACLS_DENY_MESH : 0),
+	    (servers_policy_denies_mesh(c) ? SERVER_ACLS_DENY_MESH : 0) |
+	    (c->lan.enforced & SERVERS_DENY_REQUESTS ?
+	    SERVER_ACLS_DENY_REQUESTS : 0),
 	    NULL, 0, -1);
 }
 

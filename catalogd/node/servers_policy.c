@@ -155,8 +155,9 @@ apply(struct catalogd *c)
 	if (changed & SERVERS_DENY_MESH) {
 		log_change("connections in the mesh", mesh);
 		sidecars_set_servers_deny(c->sidecars, mesh);
-		catalogd_send_server_acls(c);
 	}
+	if (changed != 0)
+		catalogd_send_server_acls(c);
 }
 
 void
