@@ -114,7 +114,17 @@ denial_keep(struct config *c, enum secure_step phase, struct problems *p)
 	warning(&c->warnings, NULL, "%s is not set, but this server has denied "
 	    "requests by default, and goes on doing so; restore its ACL "
 	    "settings, or set acl.enabled to false to open it",
-	    config_keys[enabled ? KEY_ACL_DEFAULT : KEY_ACL_ENABLED].path);
+	    denial_missing_key(c->values));
+}
+
+const char *
+denial_missing_key(const struct values *v)
+{
+	if (str_equal(v_where(v, KEY_ACL_ENABLED), RECORD_FILE))
+		return config_keys[KEY_ACL_ENABLED].path;
+	if (str_equal(v_where(v, KEY_ACL_DEFAULT), RECORD_FILE))
+		return config_keys[KEY_ACL_DEFAULT].path;
+	return NULL;
 }
 
 static const char *

@@ -25,6 +25,9 @@ void denial_carry(struct config_record *, const struct config_record *last,
  */
 void denial_keep(struct config *, enum secure_step phase, struct problems *);
 
+/* Returns the name of a key that denial_keep() has had to set, or NULL. */
+const char *denial_missing_key(const struct values *);
+
 /* Updates the record of a server from the values that take effect. */
 void denial_record(struct config *);
 
