@@ -111,7 +111,7 @@ read_kept(const struct tokens *t, struct kept_tokens *k)
 	size_t		 len;
 
 	memset(k, 0, sizeof(*k));
-	if (!t->persist || t->path == NULL)
+	if (t->path == NULL)
 		return;
 	if ((text = file_read(t->path, FILE_BYTES_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
@@ -175,8 +175,11 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 
 	t->persist = c->persist || c->persist_unset;
 	t->fallback = c->persist_unset;
-	t->replaced = false;
 	read_kept(t, &k);
+	/* A fallback that stayed would return with the removal of the key. */
+	t->replaced = !t->persist && k.fallback;
+	if (!t->persist)
+		schema_clear(&kept_tokens_schema, &k);
 	for (i = 0; i < OWN_TOKENS; i++) {
 		conf = configured(c, i);
 		t->token[i].in_conf = *conf != '\0';

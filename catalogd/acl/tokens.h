@@ -53,7 +53,7 @@ char *tokens_file_with(const struct tokens *, enum own_token,
     const char *secret);
 /*
  * Returns true if the last tokens_configure() has replaced a stored token.  The
- * caller then writes the file again, so that this token never returns.
+ * caller then writes or removes the file, so that this token never returns.
  */
 bool tokens_file_is_outdated(const struct tokens *);
 /* "default", "agent", "agent_master" and "acl_token" ...; -1: no such name. */

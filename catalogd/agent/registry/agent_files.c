@@ -745,7 +745,7 @@ agent_files_save_tokens(struct agent_files *f, const struct tokens *t)
 	f->outdated = true;
 	xasprintf(&path, "%s/" TOKENS_FILE, f->dir);
 	text = tokens_file_with(t, OWN_TOKENS, NULL);
-	change(f, WRITER_REPLACE, path, text);
+	change(f, text != NULL ? WRITER_REPLACE : WRITER_REMOVE, path, text);
 	free(text);
 }
 
