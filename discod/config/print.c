@@ -425,6 +425,9 @@ shown(enum key key, const struct values *vs, const struct config *c)
 	if (key == KEY_ACL_ENABLED || key == KEY_ACL_DEFAULT ||
 	    key == KEY_ACL_PERSIST)
 		return v_set(vs, key);
+	/* In a file, true would take a stopped client out of the catalog. */
+	if (key == KEY_LEAVE_ON_TERM && c->own_ticket && c->leave_on_terminate)
+		return v_set(vs, key);
 	switch (k->type) {
 	case T_STR:
 		return effective(key, c) != NULL || k->def != NULL ||

@@ -157,7 +157,25 @@ START_TEST(the_printed_configuration_grants_the_same_access)
 }
 END_TEST
 
+START_TEST(the_printed_configuration_keeps_a_stopped_client)
+{
+	struct got	 g;
+	char		*text;
+
+	build_ok(&g, "{" BASE "}");
+	text = config_show(&g.v, &g.c);
+	ck_assert_ptr_nonnull(strstr(text, "leave_on_terminate"));
+	free(text);
+	g.c.own_ticket = true;
+	text = config_show(&g.v, &g.c);
+	ck_assert_ptr_null(strstr(text, "leave_on_terminate"));
+	free(text);
+	got_clear(&g);
+}
+END_TEST
+
 UNIT_MAIN("discod_acl",
+    the_printed_configuration_keeps_a_stopped_client,
     the_printed_configuration_grants_the_same_access,
     only_a_key_that_says_allow_keeps_a_client_from_following,
     a_present_name_counts_before_a_former_one,
