@@ -37,6 +37,32 @@ is_relayed(struct catalogd *c)
 	return !any_server;
 }
 
+static bool
+has_live_agent(struct catalogd *c, const char *address)
+{
+	struct peer	*p;
+
+	RB_FOREACH(p, peers, &c->lan.peers)
+		if (p->status == MEMBER_ALIVE && str_equal(p->address, address))
+			return true;
+	return false;
+}
+
+/*
+ * The port of a dead agent says nothing about another agent at its address.
+ * Where only listed servers get probes, a dead one must still stay lost until
+ * the catalog knows of its failure.
+ */
+static bool
+needs_listing(struct catalogd *c, const struct dns_peers *out,
+    const struct peer *p)
+{
+	if (p->status == MEMBER_ALIVE)
+		return p->server_role || p->gossip_port != out->port;
+	return p->status != MEMBER_LEFT && p->server_role &&
+	    out->only_servers && !has_live_agent(c, p->address);
+}
+
 static void
 list_peer(struct dns_peers *out, const struct peer *p, bool witness)
 {
@@ -66,9 +92,7 @@ list_peers(struct catalogd *c, struct dns_peers *out)
 
 		witnesses += witness;
 		out->members += p->status != MEMBER_LEFT;
-		/* The port of a dead agent says nothing about its address. */
-		if (p->status == MEMBER_ALIVE &&
-		    (witness || p->server_role || p->gossip_port != out->port))
+		if (witness || needs_listing(c, out, p))
 			list_peer(out, p, witness);
 		p = RB_NEXT(peers, &c->lan.peers, p);
 	}
