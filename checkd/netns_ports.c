@@ -157,6 +157,13 @@ describe_peer(int fd, struct netns_watch *w)
 	return true;
 }
 
+/* Without DNAT, a silent watch has not failed only if port 0 is refused. */
+static bool
+seems_near(const struct netns_watch *w)
+{
+	return w->failed == 0 && (w->silent == 0 || !w->behind_dnat);
+}
+
 bool
 netns_ports_watch(struct netns_ports *all, struct netns_watch **watch, int fd,
     bool at_once, void *arg)
@@ -171,8 +178,7 @@ netns_ports_watch(struct netns_ports *all, struct netns_watch **watch, int fd,
 	 */
 	if (w != NULL && addr_equal_ip(&w->peer, &next.peer) &&
 	    addr_port(&w->peer) == addr_port(&next.peer) &&
-	    (at_once || w->failed + w->silent == 0 ||
-	    (may_dial(all->allow, &w->peer) &&
+	    (at_once || seems_near(w) || (may_dial(all->allow, &w->peer) &&
 	    send_probe(all, &w->peer) == TCP_PROBE_OPEN))) {
 		w->failed = w->silent = 0;
 		return true;

@@ -108,20 +108,36 @@ def a_distant_host_is_not_probed() -> None:
     expect("but not one that has answered late", lambda: syns(8008) == before)
 
 
+def make_late(port: int) -> None:
+    """The box drops the first SYN of each connection, and so every probe."""
+    box_of(HOST).inside(subprocess.check_call, [
+        "nft", "add set ip far seen { typeof tcp sequence; flags dynamic; };"
+        f"add rule ip far in tcp dport {port} tcp flags syn tcp sequence != @seen"
+        " add @seen { tcp sequence } drop"])
+    await_syns("the port gets probes, which are silent", port, 3)
+
+
 def probes_end_at_a_host_that_only_seemed_near() -> None:
     """A connection seems immediate if checkd is preempted.  The later ones are not."""
-    box = box_of(HOST)
-    Application(box, 9008)
+    Application(box_of(HOST), 9008)
     register("mistaken", f"{HOST.address}:9008")
-    box.inside(subprocess.check_call, [
-        "nft", "add set ip far seen { typeof tcp sequence; flags dynamic; };"
-        "add rule ip far in tcp dport 9008 tcp flags syn tcp sequence != @seen"
-        " add @seen { tcp sequence } drop"])
-    await_syns("the port gets probes, which are silent", 9008, 3)
+    make_late(9008)
     run_once("mistaken")
     before = syns(9008)
     await_syns("other ports are probed", 8004, 5)
     expect("but no longer that one", lambda: syns(9008) == before)
+
+
+def an_overloaded_container_dies() -> None:
+    """A full accept queue makes its connections late too, but it still refuses port 0."""
+    app = Application(box_of(HOST), 8010)
+    register("overloaded", f"{BOX}:8010")
+    make_late(8010)
+    run_once("overloaded")
+    app.close()
+    box_of(HOST).inside(subprocess.check_call, ["nft", "flush chain ip far in"])
+    expect("it leaves DNS after a late connection", lambda: has_left("overloaded"))
+    HOST.put("agent/service/deregister/overloaded", "")
 
 
 def a_container_with_a_firewall_is_not_probed() -> None:
@@ -203,6 +219,7 @@ processes_die()
 probes_are_invisible()
 a_distant_host_is_not_probed()
 probes_end_at_a_host_that_only_seemed_near()
+an_overloaded_container_dies()
 a_container_with_a_firewall_is_not_probed()
 busy_instances_stay()
 the_key_decides()
