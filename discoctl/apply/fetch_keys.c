@@ -2,8 +2,10 @@
  * Reads the stored keys for "apply".  See fetch.h.
  *
  * Other programs may store much data, so it reads each top-level folder by
- * itself, from the longest prefix that has all of the plan's keys there.
+ * itself, from the longest prefix that has all of the plan's keys there.  Many
+ * top-level keys are listed together, by prefixes that no stored folder has.
  */
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include <stdlib.h>
@@ -11,11 +13,14 @@
 
 #include "common/base/utf8.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 #include "discoctl/apply/fetch.h"
 #include "discoctl/lib/key_txn.h"
 #include "discoctl/lib/key_write.h"
 #include "discoctl/lib/progress.h"
 
+/* With more top-level keys than this, lists are faster. */
+#define SINGLE_READS_MAX 64
 /* In a listed name, U+FFFD stands for a byte that is not valid UTF-8. */
 #define REPLACEMENT	"\xef\xbf\xbd"
 
@@ -181,6 +186,81 @@ read_group(struct plan *p, const struct item *keys, size_t n)
 	return good;
 }
 
+static bool
+has_many_top_keys(const struct item *keys, size_t n)
+{
+	size_t	top = 0;
+
+	for (size_t i = 0; i < n; i++)
+		top += strchr(keys[i].name, '/') == NULL;
+	return top > SINGLE_READS_MAX;
+}
+
+/* Gets the stored top-level folders.  *known is false if that is denied. */
+static bool
+list_folders(struct plan *p, struct strs *folders, bool *known)
+{
+	struct answer	a;
+	bool		good;
+
+	good = fetch_get(p, xstrdup("/v1/kv/?keys&separator=/"), NULL,
+	    ERR_PERMISSION_DENIED, "listing the top-level keys", &a);
+	*known = good && (a.status == 200 || a.status == 404);
+	for (const struct json *j = fetch_first(&a); j != NULL; j = j->next)
+		if (j->type == JSON_STRING && strchr(j->str, '/') != NULL)
+			strs_add(folders, j->str);
+	answer_free(&a);
+	return good;
+}
+
+/*
+ * Returns how many of the n sorted keys one list can read, and the length of
+ * its prefix.  That prefix begins no folder, nor the previous key, which can be
+ * NULL.  Returns 0 if there is no such prefix.
+ */
+static size_t
+list_size(const struct item *keys, size_t n, const char *previous,
+    const struct strs *folders, size_t *len)
+{
+	const char	*first = keys[0].name;
+	size_t		 whole = strlen(first), size = 1;
+
+	*len = previous != NULL ? common_length(first, previous, whole) + 1 : 0;
+	for (size_t i = 0; i < folders->n; i++)
+		*len = MAX(*len,
+		    common_length(first, folders->item[i], whole) + 1);
+	while (*len < whole && utf8_good(first, *len) != *len)
+		(*len)++;
+	if (*len > strcspn(first, "/"))
+		return 0;
+	while (size < n && strncmp(first, keys[size].name, *len) == 0)
+		size++;
+	return size;
+}
+
+/* Reads the first of n sorted keys, and as many more as come with it. */
+static bool
+read_next(struct plan *p, const struct item *keys, size_t n,
+    const struct strs *folders, size_t *size)
+{
+	const struct section	*s = &p->section[ITEM_KEY];
+	size_t			 len, listed = 0, from = s->stored.n;
+	char			*prefix;
+	bool			 good;
+
+	if (folders != NULL)
+		listed = list_size(keys, n,
+		    keys > s->wanted.item ? keys[-1].name : NULL, folders, &len);
+	if (listed <= (*size = group_size(keys, n)))
+		return read_group(p, keys, *size);
+	*size = listed;
+	prefix = xstrndup(keys[0].name, len);
+	good = read_keys(p, prefix, true) &&
+	    confirm_absent(p, keys, listed, from, prefix);
+	free(prefix);
+	return good;
+}
+
 /* Returns the agent's limit for a value, or 0 if the caller cannot read it. */
 static size_t
 value_max(struct ctl *c)
@@ -221,17 +301,21 @@ fetch_keys(struct plan *p)
 	struct section		*s = &p->section[ITEM_KEY];
 	const struct item	*keys = s->wanted.item;
 	size_t			 n = s->wanted.n, size;
-	bool			 good = true;
+	struct strs		 folders = { 0 };
+	bool			 good = true, known = false;
 
 	if (!plan_covers(p, ITEM_KEY))
 		return true;
+	if (has_many_top_keys(keys, n))
+		good = list_folders(p, &folders, &known);
 	progress_begin("Reading keys");
 	for (size_t i = 0; i < n && good; i += size) {
 		progress_count(i, n);
-		size = group_size(keys + i, n - i);
-		good = read_group(p, keys + i, size);
+		good = read_next(p, keys + i, n - i, known ? &folders : NULL,
+		    &size);
 	}
 	progress_end();
+	strs_clear(&folders);
 	if (!good)
 		return false;
 	plan_sort(ITEM_KEY, &s->stored);

@@ -329,7 +329,7 @@ def check_switch() -> None:
 
 
 class Leaderless(http.server.BaseHTTPRequestHandler):
-    """An agent that has nothing stored, and loses its leader before the first write."""
+    """An agent that lists one folder, has no values, and has no leader for a write."""
     seen: list[str] = []
 
     def respond(self, status: int, body: bytes) -> None:
@@ -341,7 +341,10 @@ class Leaderless(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_GET(self) -> None:
-        self.respond(404, b"")
+        if self.path.startswith("/v1/kv/?keys"):
+            self.respond(200, b'["vault/"]')
+        else:
+            self.respond(404, b"")
 
     def do_PUT(self) -> None:
         self.respond(500, b"No cluster leader")
@@ -358,6 +361,12 @@ def check_requests() -> None:
         applies("70 folders are compared", 2, "140 changes", address)
         told({path.split("?")[0] for path in Leaderless.seen} ==
              {f"GET /v1/kv/{i}/" for i in range(70)}, "without other keys", Leaderless.seen[:3])
+        Leaderless.seen.clear()
+        write({f"keys/{name}{i}": "" for i in range(70) for name in ("port", "var")})
+        applies("140 top-level keys are compared", 2, "140 changes", address)
+        told([path.split("&")[0] for path in Leaderless.seen] ==
+             ["GET /v1/kv/?keys", "GET /v1/kv/p?recurse", "GET /v1/kv/var?recurse"],
+             "in few requests, and without that folder", Leaderless.seen[:5])
         write({f"entries/{i}.hcl": f'Kind = "service-defaults"\nName = "s{i}"' for i in range(9)})
         applies("an outage is reported", 1, "No cluster leader", "-yes", address)
         told(Leaderless.seen.count("PUT /v1/config") == 1, "after the first entry")
@@ -522,6 +531,20 @@ def check_random(seed: int, rounds: int) -> None:
     told(deleted > 0, f"{rounds} random folders are written once, and pruned only as asked")
 
 
+def check_flat_folder() -> None:
+    """The names share their first bytes with each other, and with stored folders."""
+    names = [f"f{letter}{i or ''}" for letter in "aé€₤" for i in range(20)] + ["fa1x/a"]
+    put("fa5x/other", b"1")
+    put("fa1x/old", b"1")
+    write({"keys/" + name: name for name in names})
+    applies("many top-level keys are written", 0, "81 changes made", "-yes")
+    put("fé7", b"edited")
+    applies("and compared, beside a path to prune", 0, "2 changes made, 80 unchanged", "-yes",
+            "-prune=keys/fa1x/")
+    token = new_token("flat", READ + 'key "fé7" { policy = "deny" }')
+    applies("a plan fails if one of them is hidden", 1, "Permission denied", token=token)
+
+
 def check_size() -> None:
     write({f"keys/big/{i // 100}/{i}": f"value {i}" for i in range(10000)})
     applies("10,000 keys are written", 0, "10000 changes made", "-yes")
@@ -541,4 +564,5 @@ check_conflict()
 check_import()
 check_interruption()
 check_random(int(os.environ.get("SEED", "1")), int(os.environ.get("ROUNDS", "25")))
+check_flat_folder()
 check_size()
