@@ -80,6 +80,7 @@ instances(struct world *w, enum view_kind kind, bool ordered,
 		snprintf(addr, sizeof(addr), "10.0.0.%zu", i + 1);
 		str_set(&e->node, "n");
 		str_set(&e->address, addr);
+		e->port = (int64_t)i + 1;
 		e->weight = weights[i];
 	}
 	w->view = view_new(&m, &w->conf.zone);
@@ -404,6 +405,42 @@ START_TEST(srv_weights_are_scaled_in_the_form_of_rfc_2782)
 	ck_assert_uint_eq(srv_weights("_pq._tcp.query.consul", 9, 1), 2560);
 	ck_assert_uint_eq(srv_weights("web.service.consul", 9, 1), 10);
 	ck_assert_uint_eq(srv_weights("pq.query.consul", 9, 1), 10);
+}
+END_TEST
+
+/* Gives the name new instances, and returns the weight of the heaviest. */
+static unsigned
+top_srv_weight(struct world *w, const char *name, const int *weights, size_t n)
+{
+	struct dns_walk	walk;
+	struct dns_rr	rr;
+	unsigned	top = 0;
+
+	view_free(w->view);
+	instances(w, VIEW_SERVICE, false, weights, n);
+	ask_sized(w, name, DNS_T_SRV, 8192);
+	ck_assert_int_eq(dns_walk_start(&walk, w->out, w->len), 0);
+	while (dns_walk_next(&walk, &rr))
+		if (rr.type == DNS_T_SRV && dns_get16(rr.data + 2) > top)
+			top = dns_get16(rr.data + 2);
+	return top;
+}
+
+START_TEST(srv_weights_stay_scaled_while_haproxy_keeps_a_missing_instance)
+{
+	static const char	web[] = "_web._tcp.service.consul";
+	static const char	db[] = "_db._tcp.service.consul";
+	static const int	weights[] = { 1024, 128 };
+	struct world		w;
+
+	setup(&w, false);
+	ck_assert_uint_eq(top_srv_weight(&w, web, weights, 2), 1024 * 63);
+	w.answerer.now_ms += 9999;
+	ck_assert_uint_eq(top_srv_weight(&w, web, weights, 1), 1024 * 63);
+	ck_assert_uint_eq(top_srv_weight(&w, db, weights, 1), 1024);
+	w.answerer.now_ms++;
+	ck_assert_uint_eq(top_srv_weight(&w, web, weights, 1), 1024);
+	teardown(&w);
 }
 END_TEST
 
@@ -810,6 +847,7 @@ UNIT_MAIN("dnsd_answer",
     srv_weights_are_scaled_only_for_haproxy,
     a_target_has_both_addresses_but_none_for_haproxy,
     srv_weights_are_scaled_in_the_form_of_rfc_2782,
+    srv_weights_stay_scaled_while_haproxy_keeps_a_missing_instance,
     order_of_a_prepared_query_is_kept_if_it_means_something,
     an_ipv4_address_may_be_written_as_ipv6,
     every_target_has_its_address_though_it_is_the_same,
