@@ -95,7 +95,8 @@ class Peer:
         self.names = {}
         self.put("/v1/agent/maintenance?enable=false")
         for what in "service", "check":
-            for name in self.get(f"/v1/agent/{what}s"):
+            # Only disco can deregister the others, and both must keep the same state.
+            for name in filter(str.isprintable, self.get(f"/v1/agent/{what}s")):
                 self.put(f"/v1/agent/{what}/deregister/{table.quoted(name)}")
         for s in self.get("/v1/session/list"):
             self.put("/v1/session/destroy/" + s["ID"])
