@@ -2,7 +2,7 @@
 import sys
 
 from inventory_data import entry, get, load, request
-from told import told
+from told import told, within
 
 # A write changes these fields, even if it changes nothing else.
 STAMPS = {"ModifyIndex", "UpdatedAt", "LegacyUpdateTime"}
@@ -130,6 +130,9 @@ for row in rows("session/list"):
     told(r.status == 200 and without(get("session/info/" + r.value["ID"]), names) ==
          [without(row, names)], "a session can be copied", (row, r.text))
 
+if sys.argv[1] != "1.8.7":
+    within("the catalog has the proxy with its central defaults",
+           lambda: "n" in rows("catalog/node/node1")["Services"]["proxy"]["Proxy"]["Config"])
 for node in "far", "node1":
     path = "catalog/node/" + node
     head = renamed(rows(path)["Node"], Meta="NodeMeta")
