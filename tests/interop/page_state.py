@@ -126,6 +126,7 @@ def change_of_token():
     fill("value", "typed by the first")
     b.js("document.getElementById('token').click(); document.getElementById('keep').click()")
     press("Use token")
+    until("the dialog to close", "return !document.getElementById('login').open")
     told.told((b.js("return Object.values(sessionStorage)"), editor()) ==
               ([first["SecretID"]], "typed by the first"), "keeping the token changes nothing else")
     b.js("""
