@@ -104,11 +104,12 @@ remove_files(const char *dir)
 {
 	struct dirent	*e;
 	DIR		*d = opendir(dir);
+	int		 fd;
 
 	if (d == NULL)
 		return;
-	while ((e = readdir(d)) != NULL)
-		(void)unlinkat(dirfd(d), e->d_name, 0);
+	while ((e = readdir(d)) != NULL && (fd = dirfd(d)) != -1)
+		(void)unlinkat(fd, e->d_name, 0);
 	closedir(d);
 }
 

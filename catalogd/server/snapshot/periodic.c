@@ -91,11 +91,12 @@ newest_time(const char *dir, int64_t limit_s, char **name)
 	struct stat		 st;
 	DIR			*d;
 	int64_t			 newest = 0;
+	int			 fd;
 
 	if ((d = opendir(dir)) == NULL)
 		return 0;
-	while ((e = readdir(d)) != NULL)
-		if (is_ours(e) && fstatat(dirfd(d), e->d_name, &st, 0) == 0 &&
+	while ((e = readdir(d)) != NULL && (fd = dirfd(d)) != -1)
+		if (is_ours(e) && fstatat(fd, e->d_name, &st, 0) == 0 &&
 		    st.st_mtime > newest && st.st_mtime <= limit_s) {
 			newest = st.st_mtime;
 			if (name != NULL)
