@@ -143,8 +143,7 @@ note_error(struct follower *f, const struct answer *response)
 	const char *body = str_or(response->body, "");
 
 	free(f->error);
-	f->refused = response->status >= 400 && response->status < 500 &&
-	    response->status != 429;
+	f->refused = answer_is_refusal(response);
 	if (response->status == 0)
 		f->error = xstrdup(is_overdue(f) ? "the agent or its servers do "
 		    "not respond" : "cannot reach the agent");

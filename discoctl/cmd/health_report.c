@@ -57,14 +57,6 @@ path_of(const struct survey *s, const char *start, const char *name)
 	return path;
 }
 
-/* Returns true if a retry would fail too. */
-static bool
-is_refusal(const struct answer *response)
-{
-	return response->status >= 400 && response->status < 500 &&
-	    response->status != 429;
-}
-
 /*
  * Returns a copy of the response, whose content the report owns.  After a
  * failure, all responses are empty.  It frees the path.
@@ -79,7 +71,7 @@ get(struct survey *s, char *path)
 		(void)(what != NULL ? request : request_any)(s->ctl, "GET",
 		    path, NULL, what, &response);
 		s->failed = response.json == NULL;
-		s->report->refused = is_refusal(&response);
+		s->report->refused = answer_is_refusal(&response);
 		if (s->failed && response.status == 200 && what != NULL) {
 			say_what(what);
 			fprintf(stderr, "the response is not JSON\n");
@@ -113,7 +105,8 @@ get_watched(struct survey *s, char *path)
 static bool
 lacks_history(const struct answer *response)
 {
-	return is_refusal(response) || err_is_unimplemented(response->body);
+	return answer_is_refusal(response) ||
+	    err_is_unimplemented(response->body);
 }
 
 /*

@@ -54,7 +54,7 @@ call(struct node_wait *w, const char *method, char *path, struct answer *a)
 	else if (a->status != 200)
 		snprintf(w->obstacle, sizeof(w->obstacle), "the request fails "
 		    "with status %ld (%s)", a->status, a->body);
-	w->refused = a->status >= 400 && a->status < 500 && a->status != 429;
+	w->refused = answer_is_refusal(a);
 	free(path);
 	return a->status == 200;
 }

@@ -196,6 +196,8 @@ int request_target(struct ctl *, const char *method, const char *path,
 int request_any(struct ctl *, const char *method, const char *path,
     const char *body, const char *what, struct answer *);
 void answer_free(struct answer *);
+/* Returns true if the request was refused, so that a retry would fail too. */
+bool answer_is_refusal(const struct answer *);
 /* Returns true if the URL names this host, for which no proxy is used. */
 bool url_is_loopback(const char *url);
 /* Did the user give a token or a token file? */
